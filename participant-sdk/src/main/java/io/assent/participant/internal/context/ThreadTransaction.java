@@ -1,8 +1,10 @@
 package io.assent.participant.internal.context;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.TransactionExecution;
@@ -11,7 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sets aside the local transaction that Spring has bound to the thread.
+ * Sets aside the local transaction that Spring has bound to the thread, or some of its synchronizations.
  *
  * <p>Spring keeps a transaction bound while its after-commit and after-rollback callbacks run, and has no way to ask
  * whether it has ended. Work that joined it then would never commit. The SDK's transaction listener therefore reports
@@ -100,6 +102,23 @@ public final class ThreadTransaction {
             callbacks.forEach(TransactionSynchronization::resume);
             callbacks.forEach(TransactionSynchronizationManager::registerSynchronization);
         };
+    }
+
+    /** Removes and returns the matching synchronizations. Synchronization must be active, and stays so. */
+    public static List<TransactionSynchronization> removeSynchronizations(
+            Predicate<TransactionSynchronization> matching) {
+        List<TransactionSynchronization> all = TransactionSynchronizationManager.getSynchronizations();
+        List<TransactionSynchronization> kept = new ArrayList<>();
+        List<TransactionSynchronization> removed = new ArrayList<>();
+        for (TransactionSynchronization each : all) {
+            (matching.test(each) ? removed : kept).add(each);
+        }
+        if (!removed.isEmpty()) {
+            TransactionSynchronizationManager.clearSynchronization();
+            TransactionSynchronizationManager.initSynchronization();
+            kept.forEach(TransactionSynchronizationManager::registerSynchronization);
+        }
+        return removed;
     }
 
     /** Runs before the application's callbacks, even those with the highest ordinary precedence. */

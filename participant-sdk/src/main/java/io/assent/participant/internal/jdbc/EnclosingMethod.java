@@ -50,7 +50,7 @@ public final class EnclosingMethod {
      * @param connection provides the transaction's connection, or null if it has none
      */
     public EnclosingTransaction enter(PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
-        return EnclosingTransaction.begin(this, manager, connection);
+        return new EnclosingTransaction(this, manager, connection);
     }
 
     String name() {

@@ -50,18 +50,13 @@ public final class EnclosingTransaction implements AutoCloseable {
     /** The connection's default level, if a joining transaction has lowered it. Those without a level need it. */
     private int defaultLevel = ISOLATION_DEFAULT;
 
-    private EnclosingTransaction(
+    /** Becomes this thread's innermost enclosing transaction, until it is closed. */
+    EnclosingTransaction(
             EnclosingMethod method, PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
         this.method = method;
         this.connection = connection;
         this.resource = resourceOf(manager);
-    }
-
-    static EnclosingTransaction begin(
-            EnclosingMethod method, PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
-        EnclosingTransaction transaction = new EnclosingTransaction(method, manager, connection);
-        CURRENT.set(transaction);
-        return transaction;
+        CURRENT.set(this);
     }
 
     private static @Nullable ResourceHolderSupport resourceOf(PlatformTransactionManager manager) {

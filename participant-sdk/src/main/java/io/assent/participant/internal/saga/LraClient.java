@@ -29,7 +29,8 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * and otherwise cancels it. The package comment explains the doubts and receipts on which that decision rests. {@link
  * LraRequests} sends the requests.
  */
-public final class LraClient implements Sagas, SagaLifecycle {
+public record LraClient(LraRequests requests, SagaObserver observer, RequestSessions sessions)
+        implements Sagas, SagaLifecycle {
 
     private static final String HIDDEN_STEP = "hidden-step";
     private static final int MAX_NAME_LENGTH = 128;
@@ -38,23 +39,8 @@ public final class LraClient implements Sagas, SagaLifecycle {
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
     private static final Logger LOG = LoggerFactory.getLogger(LraClient.class);
 
-    private final LraRequests requests;
-    private final SagaObserver observer;
-    private final RequestSessions sessions;
-
-    /** Creates the client of an application. */
     public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions) {
-        this.requests = new LraRequests(requests);
-        this.observer = observer;
-        this.sessions = sessions;
-    }
-
-    LraRequests requests() {
-        return requests;
-    }
-
-    RequestSessions sessions() {
-        return sessions;
+        this(new LraRequests(requests), observer, sessions);
     }
 
     /**

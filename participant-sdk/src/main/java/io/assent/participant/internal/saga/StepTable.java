@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.SqlAccess;
@@ -67,11 +68,7 @@ public final class StepTable {
     /** See {@link BuiltInDialect#updatesByUpsert}. It returns an empty name if the row was missing. */
     private final String upsertResult;
 
-    /**
-     * Creates the access to the table.
-     *
-     * @param endpoint the URL below which coordinators send this participant's callbacks
-     */
+    /** Creates the access. Coordinators send this participant's callbacks to URLs below the endpoint. */
     public StepTable(String participant, Supplier<String> endpoint, SqlAccess database) {
         this.participant = participant;
         this.endpoint = endpoint;
@@ -84,7 +81,6 @@ public final class StepTable {
         this.delete = "DELETE FROM " + table + " WHERE step_id = ?";
     }
 
-    /** Returns the ID of the participant. */
     public String participant() {
         return participant;
     }
@@ -135,7 +131,7 @@ public final class StepTable {
             if (BuiltInDialect.of(database.dialect()).updatesByUpsert()) {
                 Connection connection = connection();
                 String[] values = values(new StepRecord(id, "", "", "", null, "", result));
-                DruidFilters.Exemption exempt = DruidFilters.exempt();
+                Scope exempt = DruidFilters.exempt();
                 try (exempt) {
                     return Sql.text(connection, upsertResult, values)
                             .filter(step -> !step.isEmpty())
@@ -270,7 +266,7 @@ public final class StepTable {
 
     private int execute(String statement, String... values) throws SQLException {
         Connection connection = connection();
-        DruidFilters.Exemption exempt = DruidFilters.exempt();
+        Scope exempt = DruidFilters.exempt();
         try (exempt) {
             return Sql.execute(connection, statement, values);
         }

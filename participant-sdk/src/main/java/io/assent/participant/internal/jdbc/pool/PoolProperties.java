@@ -18,7 +18,7 @@ import org.springframework.util.ClassUtils;
  * Reads the settings of Tomcat JDBC, Commons DBCP2 and Druid as bean properties. All three follow the names of the
  * original DBCP. Where they differ, this class tries each name in turn.
  */
-final class PoolProperties {
+record PoolProperties(Object pool) {
 
     private static final List<String> TYPES = List.of(
             "org.apache.tomcat.jdbc.pool.DataSourceProxy",
@@ -29,12 +29,6 @@ final class PoolProperties {
     private static final long MIN_INTERVAL_MILLIS = 30_000;
 
     private static final long MIN_WAIT_MILLIS = 250;
-
-    private final Object pool;
-
-    private PoolProperties(Object pool) {
-        this.pool = pool;
-    }
 
     /** Returns the settings, or null if the data source neither is nor wraps such a pool. */
     static @Nullable PoolSettings settingsOf(DataSource dataSource) {

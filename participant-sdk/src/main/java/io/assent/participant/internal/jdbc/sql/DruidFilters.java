@@ -6,6 +6,7 @@ import com.alibaba.druid.pool.DruidDataSource;
 import com.alibaba.druid.pool.DruidPooledConnection;
 import com.alibaba.druid.proxy.jdbc.ConnectionProxy;
 import com.alibaba.druid.proxy.jdbc.ConnectionProxyImpl;
+import io.assent.participant.TransactionContext.Scope;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Wrapper;
@@ -29,17 +30,6 @@ public final class DruidFilters {
 
     private static final ThreadLocal<@Nullable Boolean> EXEMPT = new ThreadLocal<>();
 
-    /** Lasts until it is closed. */
-    public static final class Exemption implements AutoCloseable {
-
-        private Exemption() {}
-
-        @Override
-        public void close() {
-            EXEMPT.remove();
-        }
-    }
-
     private DruidFilters() {}
 
     /** Puts the pool's filters in front of a connection from elsewhere. They see it as a new connection. */
@@ -56,9 +46,9 @@ public final class DruidFilters {
      * Exempts the statements that this thread prepares in the application's transaction from the filters. Unlike with
      * {@link #bypass}, they still pass through the wrappers in front of the pool.
      */
-    public static Exemption exempt() {
+    public static Scope exempt() {
         EXEMPT.set(true);
-        return new Exemption();
+        return EXEMPT::remove;
     }
 
     /** Returns a view of a connection, directly from its pool, on which {@link #exempt} takes effect. */

@@ -37,9 +37,7 @@ public final class PartialProxies {
 
     /** Creates a proxy with identity-based equality. The handler receives null if a method has no arguments. */
     public <T> T of(Class<T> type, Object target, InvocationHandler handler) {
-        Factory known = factories.get(type);
-        Factory factory = known != null ? known : factories.computeIfAbsent(type, this::generate);
-        return type.cast(factory.newInstance(callbacks(target, handler)));
+        return type.cast(factories.computeIfAbsent(type, this::generate).newInstance(callbacks(target, handler)));
     }
 
     private static Callback[] callbacks(Object target, InvocationHandler handler) {

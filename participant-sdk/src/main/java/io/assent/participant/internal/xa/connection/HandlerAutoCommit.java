@@ -1,11 +1,10 @@
 package io.assent.participant.internal.xa.connection;
 
+import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.HandlerThread;
 import java.sql.Connection;
 import java.sql.SQLException;
-import org.aopalliance.intercept.MethodInterceptor;
-import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -13,6 +12,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * disabled would roll them back.
  */
 final class HandlerAutoCommit {
+
+    private static final PartialProxies CLOSING =
+            new PartialProxies(method -> method.getName().equals("close"));
 
     private HandlerAutoCommit() {}
 
@@ -25,18 +27,13 @@ final class HandlerAutoCommit {
             return connection;
         }
         connection.setAutoCommit(true);
-        ProxyFactory proxy = new ProxyFactory();
-        proxy.setTarget(connection);
-        proxy.addInterface(Connection.class);
-        proxy.addAdvice((MethodInterceptor) call -> {
-            if (call.getMethod().getName().equals("close") && !connection.isClosed()) {
-                try (connection) {
+        return CLOSING.of(Connection.class, connection, (proxy, method, args) -> {
+            try (connection) {
+                if (!connection.isClosed()) {
                     connection.setAutoCommit(false);
                 }
-                return null;
             }
-            return call.proceed();
+            return null;
         });
-        return (Connection) proxy.getProxy(HandlerAutoCommit.class.getClassLoader());
     }
 }

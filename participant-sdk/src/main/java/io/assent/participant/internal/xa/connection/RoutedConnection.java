@@ -12,7 +12,7 @@ import java.sql.Wrapper;
 import org.jspecify.annotations.Nullable;
 
 /** Checks each statement on a router's connection, because the router's choice can change while that is open. */
-final class RoutedConnection {
+record RoutedConnection(Connection target, Object guard, StatementCheck check) {
 
     private static final PartialProxies CONNECTIONS = new PartialProxies(method ->
             method.getDeclaringClass() == Wrapper.class || Statement.class.isAssignableFrom(method.getReturnType()));
@@ -21,16 +21,6 @@ final class RoutedConnection {
     @FunctionalInterface
     interface StatementCheck {
         void before(String sql) throws SQLException;
-    }
-
-    private final Connection target;
-    private final Object guard;
-    private final StatementCheck check;
-
-    private RoutedConnection(Connection target, Object guard, StatementCheck check) {
-        this.target = target;
-        this.guard = guard;
-        this.check = check;
     }
 
     /** Returns a proxy that applies the check, and that unwraps to the guard. */

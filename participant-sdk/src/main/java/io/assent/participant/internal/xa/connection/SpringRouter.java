@@ -23,7 +23,7 @@ import org.springframework.util.ReflectionUtils;
  * Guards Spring's {@link AbstractRoutingDataSource}, which routes only when a transaction begins. A method that selects
  * a database would silently use its caller's once that caller has become a branch or a step.
  */
-final class SpringRouter {
+record SpringRouter(AbstractRoutingDataSource router, String name) {
 
     static final String TYPE = "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource";
 
@@ -32,14 +32,6 @@ final class SpringRouter {
 
     static {
         ReflectionUtils.makeAccessible(CURRENT_KEY);
-    }
-
-    private final AbstractRoutingDataSource router;
-    private final String name;
-
-    private SpringRouter(AbstractRoutingDataSource router, String name) {
-        this.router = router;
-        this.name = name;
     }
 
     /** Adds the guard to the proxy that is being built for the router. */

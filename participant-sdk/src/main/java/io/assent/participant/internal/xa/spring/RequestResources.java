@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import java.sql.Connection;
 import java.util.Collection;
@@ -28,7 +29,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     private static final TransactionContext.Scope NO_OP = () -> {};
 
-    private static final boolean SPRING_JDBC = ClassUtils.isPresent(
+    static final boolean SPRING_JDBC = ClassUtils.isPresent(
             "org.springframework.jdbc.datasource.ConnectionHolder", RequestResources.class.getClassLoader());
 
     private static final List<String> DATA_ACCESS_PACKAGES =
@@ -103,7 +104,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     /** Removes and returns the synchronizations that hold connections. The application's callbacks stay registered. */
     private static List<TransactionSynchronization> removeSessions() {
-        return Synchronizations.remove(
+        return ThreadTransaction.removeSynchronizations(
                 each -> DATA_ACCESS_PACKAGES.stream().anyMatch(each.getClass().getName()::startsWith));
     }
 

@@ -5,6 +5,7 @@ import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.SqlHandler;
+import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import java.sql.Connection;
@@ -80,35 +81,22 @@ final class H2Guard implements DatabaseGuard {
         connection.setAutoCommit(false);
         try {
             Object result = call.proceed();
-            withLock(() -> {
-                connection.commit();
-                return null;
-            });
+            serialize(connection::commit);
             return result;
         } catch (Throwable failure) {
-            rollBack(connection, failure);
-            throw failure;
-        } finally {
-            withLock(() -> {
-                connection.setAutoCommit(true);
-                return null;
-            });
-        }
-    }
-
-    private void rollBack(Connection connection, Throwable failure) throws Throwable {
-        withLock(() -> {
             try {
-                connection.rollback();
+                serialize(connection::rollback);
             } catch (SQLException e) {
                 failure.addSuppressed(e);
             }
-            return null;
-        });
+            throw failure;
+        } finally {
+            serialize(() -> connection.setAutoCommit(true));
+        }
     }
 
-    /** Runs an action that ends a transaction without using JDBC. */
-    void serialize(Runnable action) {
+    /** Runs an action that ends a transaction. */
+    void serialize(JdbcCall action) throws SQLException {
         lock.lock();
         try {
             action.run();
