@@ -204,7 +204,12 @@ class SeataMigrationIT {
 
     /** Building the Seata form first shows that it compiles, and downloads the libraries for the offline build. */
     private static void migrateAndBuild() throws IOException {
-        runOnJdk21(Maven.command("-Dmaven.repo.local=" + Maven.localRepository(), "compile")
+        // Unlike the system's JDK, that of conda-forge does not know the certificate of a company's mirror.
+        Path trusted = Path.of(System.getProperty("java.home"), "lib/security/cacerts");
+        runOnJdk21(Maven.command(
+                        "-Dmaven.repo.local=" + Maven.localRepository(),
+                        "-Djavax.net.ssl.trustStore=" + trusted,
+                        "compile")
                 .in(SeataPage.copyExample(directory.resolve("before"))));
         project = SeataPage.copyExample(directory.resolve("shop"));
         SeataPage.migrate(project);
