@@ -38,12 +38,7 @@ final class AssentHealth implements HealthIndicator {
     private final Duration maxStatusAge;
     private final AtomicBoolean checkInProgress = new AtomicBoolean();
 
-    /**
-     * Creates the indicator.
-     *
-     * @param oldestInDoubt supplies the longest time in doubt, or empty if the service is not a participant
-     * @param maxStatusAge how long a contact remains valid
-     */
+    /** Creates the indicator. The longest time in doubt is empty if the service is not a participant. */
     AssentHealth(
             RestCoordinatorClient coordinators, Supplier<Optional<Duration>> oldestInDoubt, Duration maxStatusAge) {
         this.coordinators = coordinators;

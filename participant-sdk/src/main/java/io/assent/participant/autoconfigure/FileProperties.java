@@ -19,11 +19,6 @@ public record FileProperties(
         @DefaultValue("2s") Duration lockTimeout,
         @DefaultValue("100MB") DataSize maxSize) {
 
-    /**
-     * Validates the properties.
-     *
-     * @throws IllegalArgumentException if a value is invalid
-     */
     public FileProperties {
         if (root.isBlank()) {
             throw new IllegalArgumentException("assent.files.root is empty. Set it to a directory, or remove it.");

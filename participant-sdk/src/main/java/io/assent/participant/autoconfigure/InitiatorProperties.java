@@ -27,11 +27,6 @@ public record InitiatorProperties(
     private static final int MIN_SECRET_LENGTH = 32;
     private static final Duration MIN_REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
-    /**
-     * Validates the properties.
-     *
-     * @throws IllegalArgumentException if a value is invalid
-     */
     public InitiatorProperties {
         if (coordinators.isEmpty()) {
             throw new IllegalArgumentException(
@@ -68,11 +63,6 @@ public record InitiatorProperties(
             @DefaultValue("false") boolean requireSignature,
             @DefaultValue("false") boolean open) {
 
-        /**
-         * Validates the properties.
-         *
-         * @throws IllegalArgumentException if a value is invalid
-         */
         public Security {
             check(secret, "assent.security.secret");
             check(clientSecret, "assent.security.client-secret");
@@ -109,11 +99,6 @@ public record InitiatorProperties(
             @DefaultValue("10s") Duration requestTimeout,
             @DefaultValue("true") boolean leaseIds) {
 
-        /**
-         * Validates the properties.
-         *
-         * @throws IllegalArgumentException if a value is invalid
-         */
         public Initiator {
             if (timeout.compareTo(TransactionSettings.SHORTEST) < 0
                     || timeout.compareTo(TransactionSettings.LONGEST) > 0) {

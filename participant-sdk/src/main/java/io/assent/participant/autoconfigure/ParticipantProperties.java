@@ -102,11 +102,6 @@ public record ParticipantProperties(
         EVICT
     }
 
-    /**
-     * Validates the properties.
-     *
-     * @throws IllegalArgumentException if a value is invalid
-     */
     public ParticipantProperties {
         checkId("id", id);
         databases = Map.copyOf(databases);
@@ -194,11 +189,6 @@ public record ParticipantProperties(
             @DefaultValue("30s") Duration longest,
             @DefaultValue("30s") Duration scan) {
 
-        /**
-         * Validates the properties.
-         *
-         * @throws IllegalArgumentException if a value is invalid
-         */
         public Lookup {
             if (after.toMillis() < 1 || longest.compareTo(after) < 0 || scan.toMillis() < 1) {
                 throw new IllegalArgumentException(

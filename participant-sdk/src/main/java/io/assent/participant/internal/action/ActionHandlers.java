@@ -38,7 +38,6 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     private final JsonMapper json = JsonCodec.newMapper();
     private final SingletonSupplier<Map<String, NamedHandler>> byName = SingletonSupplier.of(this::findAll);
 
-    /** Creates the registry of the handlers in this bean factory. */
     public ActionHandlers(ListableBeanFactory beans, List<ActionInterceptor> interceptors) {
         this.beans = beans;
         this.interceptors = List.copyOf(interceptors);

@@ -22,11 +22,6 @@ public record ActionProperties(
         @DefaultValue("16") int concurrency,
         @DefaultValue("false") boolean paused) {
 
-    /**
-     * Validates the properties.
-     *
-     * @throws IllegalArgumentException if a value is invalid
-     */
     public ActionProperties {
         if (scanInterval.toMillis() < 10
                 || maxRetryDelay.compareTo(scanInterval) < 0

@@ -53,7 +53,6 @@ public final class ActionWorker extends PhasedLifecycle {
 
     private volatile ActionStatus status = ActionStatus.NOT_SCANNED;
 
-    /** Creates the worker for one participant. */
     public ActionWorker(
             ActionJournal journal, ActionHandlers handlers, BranchRegistry branches, ActionProperties settings) {
         // Stops after the drain, so that the branches that end during it still get their calls.

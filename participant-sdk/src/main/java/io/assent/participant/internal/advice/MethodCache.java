@@ -18,7 +18,6 @@ public final class MethodCache<T> {
         this.reader = reader;
     }
 
-    /** Returns the entry for the invoked method. */
     public T get(MethodInvocation invocation) {
         Class<?> type = SpringTransactions.targetClass(invocation);
         MethodClassKey key = new MethodClassKey(invocation.getMethod(), type);

@@ -52,7 +52,6 @@ public final class SpringTransactions {
     private final ApplicationContext beans;
     private final Supplier<TransactionAttributeSource> attributes = SingletonSupplier.of(this::findAttributeSource);
 
-    /** Creates the lookup for this application. */
     public SpringTransactions(ApplicationContext beans) {
         this.beans = beans;
     }
@@ -70,12 +69,10 @@ public final class SpringTransactions {
         return target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
     }
 
-    /** Returns the isolation level of the definition. */
     public static Isolation isolationOf(TransactionDefinition definition) {
         return isolationOf(definition.getIsolationLevel());
     }
 
-    /** Returns the isolation level with this value. */
     public static Isolation isolationOf(int level) {
         return Arrays.stream(Isolation.values())
                 .filter(isolation -> isolation.value() == level)

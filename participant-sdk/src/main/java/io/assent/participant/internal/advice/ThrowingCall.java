@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface ThrowingCall {
 
-    /** Makes the call. */
     @Nullable
     Object run() throws Throwable;
 }

@@ -39,7 +39,6 @@ public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
 
     private final transient ConfigurableBeanFactory beans;
 
-    /** Creates the advisor. */
     public TransactionalPositionAdvisor(Pointcut pointcut, Advice advice, ConfigurableBeanFactory beans) {
         super(pointcut, advice);
         this.beans = beans;

@@ -38,7 +38,6 @@ public final class CacheChecks implements SmartInitializingSingleton {
     private final ListableBeanFactory beans;
     private final CacheOperationSource operations = new AnnotationCacheOperationSource(false);
 
-    /** Creates the checks for the caches with these names. */
     public CacheChecks(Set<String> names, ListableBeanFactory beans) {
         this.names = Set.copyOf(names);
         this.beans = beans;

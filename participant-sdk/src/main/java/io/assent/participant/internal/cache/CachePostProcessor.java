@@ -47,11 +47,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
     private final Supplier<ActionRunner> actions;
     private final Supplier<CacheInvalidation> handler;
 
-    /**
-     * Creates the post-processor. It looks up the other beans on first use.
-     *
-     * @param active whether the SDK is active, so that the settings of the caches matter
-     */
+    /** Looks up other beans on first use. The settings of the caches matter only if the SDK is active. */
     public CachePostProcessor(Set<String> names, ListableBeanFactory beans, boolean active) {
         this.active = active;
         this.context = new CallerContext(beans);

@@ -77,7 +77,6 @@ interface CacheProvider {
         return true;
     }
 
-    /** Removes all entries. */
     default void clear(Cache cache) {
         cache.invalidate();
     }

@@ -34,11 +34,7 @@ public final class UnlistedCacheWarning extends StaticMethodMatcherPointcut impl
     /** Limited to the names in the application's annotations. */
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Creates the advice, which is also its own pointcut.
-     *
-     * @param inTransaction reports whether the thread's work commits with a distributed transaction
-     */
+    /** Creates the advice, with a test of whether the thread's work commits with a distributed transaction. */
     public UnlistedCacheWarning(Set<String> listed, BooleanSupplier inTransaction) {
         this.listed = Set.copyOf(listed);
         this.inTransaction = inTransaction;

@@ -19,12 +19,10 @@ public final class BackgroundThreads {
 
     private BackgroundThreads() {}
 
-    /** Returns a factory of virtual threads. */
     public static ThreadFactory virtual(String name) {
         return factory(Thread.ofVirtual(), name);
     }
 
-    /** Returns a factory of platform threads. */
     public static ThreadFactory platform(String name) {
         return factory(Thread.ofPlatform().daemon(), name);
     }

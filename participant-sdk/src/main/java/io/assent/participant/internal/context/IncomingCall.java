@@ -33,11 +33,7 @@ public final class IncomingCall {
     /** The used branches that had changes at the time, by participant. */
     private final Map<String, Member> changed = new TreeMap<>();
 
-    /**
-     * Creates the record of a new context.
-     *
-     * @param firstParticipant supplies the participant that the reason names if an optional call cannot be undone
-     */
+    /** Creates the record. The reason names the first participant if an optional call cannot be undone. */
     public IncomingCall(RollbackMark rollback, OutgoingCalls outgoing, Supplier<Optional<String>> firstParticipant) {
         this.rollback = rollback;
         this.outgoing = outgoing;

@@ -29,11 +29,7 @@ public final class OutgoingCalls {
     /** The call that has marked the transaction rollback-only, if the mark is due to a call. */
     private volatile @Nullable FailedCall fatalFailure;
 
-    /**
-     * Creates the tracker of a new context.
-     *
-     * @param repeatable whether the transaction can still commit after a call has received no response
-     */
+    /** Creates the tracker. With repeatable calls, the transaction can commit after a lost response. */
     public OutgoingCalls(RollbackMark rollback, boolean repeatable) {
         this.rollback = rollback;
         this.repeatable = repeatable;

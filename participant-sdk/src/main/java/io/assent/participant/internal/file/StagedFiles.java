@@ -47,7 +47,6 @@ public final class StagedFiles implements TransactionalFiles {
     private final ActionRunner actions;
     private final Duration lockTimeout;
 
-    /** Creates the entry point for one root directory. */
     public StagedFiles(FileRoot root, FileChanges changes, ActionRunner actions, Duration lockTimeout) {
         this.root = root;
         this.changes = changes;

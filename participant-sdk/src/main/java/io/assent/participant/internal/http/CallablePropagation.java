@@ -16,11 +16,7 @@ public final class CallablePropagation implements CallableProcessingInterceptor 
     private final Supplier<Runnable> bind;
     private Runnable unbind = () -> {};
 
-    /**
-     * Creates the interceptor of one request.
-     *
-     * @param bind binds the context to the current thread, and returns the action that unbinds it
-     */
+    /** Takes an action that binds the request's context to the current thread and returns its reversal. */
     public CallablePropagation(Supplier<Runnable> bind) {
         this.bind = bind;
     }

@@ -9,7 +9,6 @@ public final class SafeMethods {
 
     private SafeMethods() {}
 
-    /** Returns whether the method is safe. */
     public static boolean contains(String method) {
         return ALL.contains(method);
     }

@@ -42,12 +42,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
     private record AnnotatedMethod(
             TransactionSettings settings, @Nullable IdempotencyKeyExpression key, TransactionalInvoker invoker) {}
 
-    /**
-     * Creates the advice.
-     *
-     * @param transactions resolved when a method is first called
-     * @param placeholders resolves placeholders in annotations
-     */
+    /** Creates the advice, which obtains the transactions when a method is first called. */
     public DistributedTransactionInterceptor(
             Supplier<DistributedTransactions> transactions,
             StringValueResolver placeholders,

@@ -51,11 +51,7 @@ public final class LocalTransactions {
         }
     }
 
-    /**
-     * Runs a single query, without an explicit transaction if the connection is in auto-commit mode.
-     *
-     * @throws SQLException if the query fails
-     */
+    /** Runs a single query, without an explicit transaction if the connection is in auto-commit mode. */
     public <T extends @Nullable Object> T read(Work<T> query) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             if (connection.getAutoCommit() && !readsUncommitted(connection)) {

@@ -70,7 +70,6 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
         beforeSend(headers);
     }
 
-    /** Records the response. */
     ResponseHandling onResponse(int status, HttpHeaders headers) {
         return status == HttpStatus.PRECONDITION_REQUIRED.value() && ReceivedProblem.isProblem(headers)
                 ? ResponseHandling.READ_PROBLEM

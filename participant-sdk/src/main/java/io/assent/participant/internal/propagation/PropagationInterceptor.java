@@ -42,7 +42,6 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         this(new Propagator(coordinators, acceptsVotes, null, () -> true));
     }
 
-    /** Creates the interceptor. */
     public PropagationInterceptor(Propagator propagator) {
         this.propagator = propagator;
     }

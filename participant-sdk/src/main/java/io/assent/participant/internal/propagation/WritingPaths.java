@@ -28,11 +28,7 @@ final class WritingPaths {
         }
     };
 
-    /**
-     * Creates an instance.
-     *
-     * @param pause how long a removed path is not added again, because a service without the SDK may share it
-     */
+    /** A removed path is not added again during the pause, because a service without the SDK may share it. */
     WritingPaths(Duration pause) {
         this.pause = pause;
     }

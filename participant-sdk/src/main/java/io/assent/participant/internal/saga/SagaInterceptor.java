@@ -61,11 +61,7 @@ public final class SagaInterceptor implements MethodInterceptor {
         }
     }
 
-    /**
-     * Creates the advice.
-     *
-     * @param sagas resolved when a method is first called
-     */
+    /** Creates the advice, which obtains the sagas when a method is first called. */
     public SagaInterceptor(Supplier<Sagas> sagas, ConfigurableListableBeanFactory beans) {
         this.sagas = SingletonSupplier.of(() -> SagaLifecycle.of(sagas.get()));
         this.settings = new MethodCache<>(invocation -> Settings.of(

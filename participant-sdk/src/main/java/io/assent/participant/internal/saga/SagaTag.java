@@ -38,7 +38,6 @@ public record SagaTag(String value) {
         return call.split(";", 2)[0] + ";" + value;
     }
 
-    /** Returns the token for the response. */
     public String toToken() {
         return PREFIX + value;
     }

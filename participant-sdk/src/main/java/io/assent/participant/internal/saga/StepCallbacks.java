@@ -77,7 +77,6 @@ public final class StepCallbacks {
     /** The step that a callback names. */
     public record Target(StepTable table, SagaContext saga, String id) {}
 
-    /** Creates the handler for the compensations among these beans. */
     public StepCallbacks(
             Supplier<StepCatalog> catalog,
             BeanFactory beans,

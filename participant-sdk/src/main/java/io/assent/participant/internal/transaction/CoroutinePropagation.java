@@ -25,7 +25,6 @@ public final class CoroutinePropagation extends StaticMethodMatcherPointcut impl
 
     private static final Logger LOG = LoggerFactory.getLogger(CoroutinePropagation.class);
 
-    /** Creates the advice, which is also its own pointcut. */
     public CoroutinePropagation() {
         setClassFilter(type -> AnnotatedElementUtils.hasAnnotation(type, Controller.class));
     }

@@ -59,12 +59,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private @Nullable URI fallback;
     private @Nullable ReleasedCallers releasedCallers;
 
-    /**
-     * Creates the filter.
-     *
-     * @param defaultTimeout the timeout for requests that specify none
-     * @param local supplies the service's own branches, in which the request may work
-     */
+    /** Creates the filter, with the timeout for requests that specify none. */
     public TransactionFilter(CoordinatorClient coordinators, Duration defaultTimeout, Supplier<LocalBranches> local) {
         this.coordinators = coordinators;
         this.defaultTimeout = defaultTimeout;

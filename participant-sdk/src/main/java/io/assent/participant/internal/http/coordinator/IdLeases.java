@@ -37,7 +37,6 @@ final class IdLeases {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final Logger LOG = LoggerFactory.getLogger(IdLeases.class);
 
-    /** The requests to the coordinators. */
     interface Requests {
         List<TransactionId> lease(LeaseRequest request, Deadline until);
 

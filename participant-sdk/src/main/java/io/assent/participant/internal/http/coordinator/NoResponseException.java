@@ -18,13 +18,7 @@ final class NoResponseException extends RuntimeException {
         OVERLOADED
     }
 
-    /**
-     * Creates the exception.
-     *
-     * @param message which coordinator was contacted, and what happened
-     * @param retryAfter the delay that the coordinator requested, or zero if it requested none
-     * @param cause the underlying failure, or null
-     */
+    /** Creates the exception, with the delay that the coordinator has requested, or zero. */
     NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause) {
         this(message, retryAfter, cause, Kind.FAILED);
     }

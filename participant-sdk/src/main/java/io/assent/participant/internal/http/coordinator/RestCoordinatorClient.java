@@ -61,15 +61,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private volatile LocalParticipants localParticipants = new LocalParticipants();
     private volatile boolean leasesIds = true;
 
-    /**
-     * Creates a client with a fixed secret.
-     *
-     * @param coordinators the base URLs of the coordinators, at least one
-     * @param secret the cluster's secret, or null if it has none
-     * @param connectTimeout the timeout for establishing a connection
-     * @param requestTimeout the timeout for receiving the response headers; must exceed the 5 s for which a coordinator
-     *     may hold a commit request
-     */
+    /** Uses a fixed secret. The request timeout must exceed the 5 s for which a coordinator holds a commit. */
     public RestCoordinatorClient(
             List<URI> coordinators, @Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
         this(ClientSecurity.of(secret), coordinators, connectTimeout, requestTimeout);

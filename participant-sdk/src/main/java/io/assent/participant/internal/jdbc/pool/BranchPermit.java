@@ -43,11 +43,7 @@ public final class BranchPermit {
     private volatile boolean sessionConfirmed;
     private volatile @Nullable Activity activity;
 
-    /**
-     * Creates a permit that has not been granted yet.
-     *
-     * @param depth the number of other branches that the transaction is known to have
-     */
+    /** Creates a permit. Its depth is the number of other branches that the transaction is known to have. */
     public BranchPermit(TransactionId transaction, int depth) {
         this.transaction = transaction;
         this.depth = depth;

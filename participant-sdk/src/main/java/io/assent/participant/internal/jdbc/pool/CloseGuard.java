@@ -53,7 +53,6 @@ final class CloseGuard {
         }
     }
 
-    /** Closes the connection in any state. */
     void closeNow() {
         change(current -> State.CLOSED);
     }

@@ -60,11 +60,7 @@ final class DriverXaDataSource extends AbstractDriverBasedDataSource implements 
     private final Driver driver;
     private final Supplier<Credentials> credentials;
 
-    /**
-     * Creates the data source.
-     *
-     * @param defaults the driver properties that apply unless the pool sets them
-     */
+    /** Creates the data source. The pool's driver properties override the defaults. */
     DriverXaDataSource(Driver driver, PoolSettings pool, Map<String, String> defaults) {
         Properties properties = new Properties();
         properties.putAll(defaults);

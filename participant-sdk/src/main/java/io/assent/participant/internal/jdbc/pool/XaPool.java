@@ -35,14 +35,7 @@ public final class XaPool implements AutoCloseable {
     private final int branches;
     private final AtomicInteger borrowed = new AtomicInteger();
 
-    /**
-     * Creates a pool that opens its first connection on demand.
-     *
-     * @param name the name in logs and metrics
-     * @param branches how many branches may have a session at once, 1 or more
-     * @param settings the settings of the application's pool
-     * @param timeout the time limit of XA calls and of the SDK's own statements
-     */
+    /** Creates a pool that connects on demand. The timeout limits XA calls and the SDK's own statements. */
     public XaPool(
             Supplier<XADataSource> xaDataSource,
             Dialect dialect,

@@ -21,12 +21,7 @@ final class XaSessionSource extends AbstractDataSource {
     private final Duration timeout;
     private volatile int loginTimeout;
 
-    /**
-     * Creates the source.
-     *
-     * @param xaDataSource called for every new connection, so that it can use the current credentials
-     * @param timeout the time limit of the SDK's own calls
-     */
+    /** Obtains the XA data source for every new connection, so that it has the current credentials. */
     XaSessionSource(Supplier<XADataSource> xaDataSource, Dialect dialect, List<String> initSql, Duration timeout) {
         this.xaDataSource = xaDataSource;
         this.dialect = dialect;

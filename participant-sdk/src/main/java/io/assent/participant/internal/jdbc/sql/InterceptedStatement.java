@@ -56,7 +56,6 @@ public final class InterceptedStatement {
         return args != null && args[0] instanceof String sql ? sql : "";
     }
 
-    /** One intercepted call. */
     public final class Call {
 
         private final Method method;

@@ -11,12 +11,7 @@ public final class JdbcProxies {
 
     private JdbcProxies() {}
 
-    /**
-     * Creates a proxy of the given type with identity-based equality.
-     *
-     * @param target the proxied object, which provides {@code toString}
-     * @param handler handles the intercepted calls
-     */
+    /** Creates a proxy with identity-based equality. The target only provides {@code toString}. */
     public static <T> T of(Class<T> type, Object target, InvocationHandler handler) {
         InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
             case "equals" -> proxy == args[0];

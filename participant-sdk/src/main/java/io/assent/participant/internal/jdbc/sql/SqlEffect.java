@@ -18,7 +18,6 @@ public enum SqlEffect {
         return SqlText.of(sql).effect();
     }
 
-    /** Returns the stronger of the two effects. */
     SqlEffect max(SqlEffect other) {
         return compareTo(other) >= 0 ? this : other;
     }

@@ -55,7 +55,6 @@ public final class SagaEndpoint extends HttpServlet {
 
     private record Answer(HttpStatus status, String text) {}
 
-    /** Creates the endpoint for the participants of this service. */
     public SagaEndpoint(StepCallbacks callbacks, List<Participant> participants) {
         this.callbacks = callbacks;
         this.participants = participants.stream()

@@ -45,11 +45,7 @@ public final class BranchDrain extends PhasedLifecycle {
     private volatile boolean draining;
     private volatile boolean closed;
 
-    /**
-     * Creates the lifecycle bean.
-     *
-     * @param timeout how long each step waits for branches to be decided
-     */
+    /** Each step waits up to the timeout for branches to be decided. */
     public BranchDrain(BranchRegistry branches, Duration timeout) {
         super(FIRST_PHASE);
         this.branches = branches;

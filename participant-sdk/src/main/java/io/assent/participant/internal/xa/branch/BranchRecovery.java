@@ -74,11 +74,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     /** The result and time of one scan for prepared branches. */
     private record Scan(Instant time, Set<TransactionId> transactions) {}
 
-    /**
-     * Creates the recovery for one participant's branches.
-     *
-     * @param scanInterval the delay between scans for prepared branches
-     */
     public BranchRecovery(
             BranchRegistry branches,
             HorizonTracker horizons,

@@ -58,13 +58,7 @@ public final class BranchRegistry implements AutoCloseable {
     private final ExecutorService callbackThreads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-callbacks-"));
 
-    /**
-     * Creates an empty registry.
-     *
-     * @param peers queries other members when no coordinator reports the outcome
-     * @param initialLookupDelay the delay before a prepared branch first looks up its outcome
-     * @param maxLookupDelay the maximum delay between lookups
-     */
+    /** Creates an empty registry, whose prepared branches look up their outcomes with these delays. */
     public BranchRegistry(
             BranchResource resource,
             Ledger ledger,
@@ -120,7 +114,6 @@ public final class BranchRegistry implements AutoCloseable {
         }
     }
 
-    /** Returns the participant id. */
     public String participant() {
         return resource.participant();
     }
@@ -171,7 +164,6 @@ public final class BranchRegistry implements AutoCloseable {
                 .isPresent();
     }
 
-    /** Returns all branches that this instance holds. */
     List<LiveBranch> all() {
         return List.copyOf(live.values());
     }

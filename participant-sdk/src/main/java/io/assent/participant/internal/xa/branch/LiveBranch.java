@@ -143,7 +143,6 @@ public final class LiveBranch {
         this.collaborators = collaborators;
     }
 
-    /** Returns the transaction id. */
     public TransactionId transaction() {
         return transaction;
     }

@@ -49,11 +49,6 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-message-"));
 
-    /**
-     * Creates a handler for the branches of one participant.
-     *
-     * @param directVotes sends votes to acceptors
-     */
     public MessageHandler(
             BranchRegistry branches,
             IncarnationTracker incarnations,

@@ -15,12 +15,10 @@ public final class NoticeCounters {
     private final String participant;
     private final Map<Notice, Long> counts = new ConcurrentHashMap<>();
 
-    /** Creates the counters for one participant. */
     public NoticeCounters(String participant) {
         this.participant = participant;
     }
 
-    /** Records a notice for the transaction's branch. */
     void record(TransactionId transaction, Notice notice) {
         record(transaction, notice, "See the runbook");
     }

@@ -17,11 +17,6 @@ final class ReadSession extends BranchSession {
     private final BranchRead read;
     private final Function<String, WorkOutsideBranchException> changeError;
 
-    /**
-     * Creates a session that ends with the read.
-     *
-     * @param changeError creates the exception for SQL that would change data
-     */
     ReadSession(BranchRead read, DatabaseTraits traits, Function<String, WorkOutsideBranchException> changeError) {
         super(read::connection, traits);
         this.read = read;

@@ -57,11 +57,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     /** Set while the unit waits for the transaction manager to close its handle. */
     private @Nullable Runnable onRelease;
 
-    /**
-     * Creates a session without using the branch.
-     *
-     * @param branch supplies the branch on first use, and opens it if the unit has not done so
-     */
+    /** Creates a session that obtains the branch on first use, which opens it if the unit has not done so. */
     public UnitSession(Supplier<ResourceBranch> branch, DatabaseTraits traits) {
         super(() -> branch.get().connection(), traits);
     }

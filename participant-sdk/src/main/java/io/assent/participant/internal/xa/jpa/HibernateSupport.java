@@ -48,7 +48,6 @@ public final class HibernateSupport implements OrmSupport {
     private final UnitOfWorkTracker units;
     private volatile boolean listening;
 
-    /** Creates the support for one application. */
     public HibernateSupport(UnitOfWorkTracker units) {
         this.units = units;
     }

@@ -21,7 +21,6 @@ public interface BranchAccess {
     @Nullable
     String violation();
 
-    /** Records that the work must not commit. */
     void recordViolation(String reason);
 
     /** Returns whether the current Spring transaction uses this access. */
@@ -88,6 +87,5 @@ public interface BranchAccess {
     /** Cancels the access because the deadline has passed, and closes its connection (rule P15). */
     void disconnect();
 
-    /** Ends the access. */
     void end();
 }

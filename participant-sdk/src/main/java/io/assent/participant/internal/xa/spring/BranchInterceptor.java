@@ -42,7 +42,6 @@ public final class BranchInterceptor implements MethodInterceptor {
     private final MethodCache<BranchMethod> methods;
     private final Supplier<LocalCallObserver> localCalls;
 
-    /** Creates the advice. */
     public BranchInterceptor(
             UnitOfWorkTracker units,
             SpringTransactions spring,

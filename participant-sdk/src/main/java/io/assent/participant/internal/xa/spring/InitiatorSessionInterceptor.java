@@ -33,7 +33,6 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
     private final Supplier<OrmSupport> orm;
     private final MethodCache<Optional<PlatformTransactionManager>> managers;
 
-    /** Creates the advice. */
     public InitiatorSessionInterceptor(UnitOfWorkTracker units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
         this.orm = orm;

@@ -47,11 +47,6 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
     private final Supplier<OrmSupport> orm;
     private final SpringTransactions spring;
 
-    /**
-     * Creates the advice, which is also its own pointcut.
-     *
-     * @param placeholders resolves placeholders in annotations
-     */
     public LocalTransactionInterceptor(
             UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,

@@ -32,7 +32,6 @@ public record OwnParticipants(List<XaParticipant> all) {
         return main();
     }
 
-    /** Returns the participant with this ID. */
     Optional<XaParticipant> named(String participant) {
         for (XaParticipant own : all) {
             if (own.id().equals(participant)) {

@@ -150,7 +150,6 @@ final class UnitOfWork implements LiveBranch.Unit {
         return Objects.requireNonNull(entered);
     }
 
-    /** Returns the participant in whose branch the unit works. */
     XaParticipant owner() {
         return owner;
     }
@@ -164,7 +163,6 @@ final class UnitOfWork implements LiveBranch.Unit {
         return enterIfNeeded().branch();
     }
 
-    /** Returns the transaction manager that runs the unit's Spring transaction. */
     PlatformTransactionManager manager() {
         return manager;
     }

@@ -36,7 +36,6 @@ public final class XaParticipant {
     private final ResourceBinding binding;
     private final PendingRetries retries = new PendingRetries();
 
-    /** Creates an instance for one participant. */
     public XaParticipant(
             BranchRegistry branches,
             BranchDrain drain,

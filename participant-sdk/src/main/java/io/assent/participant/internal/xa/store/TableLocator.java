@@ -66,12 +66,7 @@ public final class TableLocator {
         }
     }
 
-    /**
-     * Creates the locator.
-     *
-     * @param tableSchema the schema that the application has declared for the tables, or null
-     * @param poolSchema the schema that the pool selects for each new connection, or null
-     */
+    /** Takes the schema that the application has declared for the tables, and the one that the pool selects. */
     public TableLocator(
             String participant,
             DataSource dataSource,
