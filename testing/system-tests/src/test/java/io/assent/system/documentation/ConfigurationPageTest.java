@@ -168,7 +168,7 @@ class ConfigurationPageTest {
                 "## Internal settings",
                 "These properties tune internal queues, delays and buffers. Keep their defaults unless a measurement shows"
                         + " the need for a change. Those under `assent.participant` belong to the SDK, and the others to"
-                        + " the coordinator. The Javadoc of the property classes describes each one.",
+                        + " the coordinator. The property classes in the sources describe each one.",
                 GeneratedPage.table(internal.stream().map(ConfigurationProperty::shortRow), "Property", "Default")));
         GeneratedPage.verify("configuration.md", page + "\n");
     }
