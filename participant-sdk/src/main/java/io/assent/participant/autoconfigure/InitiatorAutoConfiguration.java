@@ -100,7 +100,7 @@ public final class InitiatorAutoConfiguration {
         return new StartupSummary(beans, properties.coordinators());
     }
 
-    /** Registers the filter that reads transaction headers from requests and writes them to responses. */
+    /** Registers the filter for transaction headers. It has its bean's name, which no application uses. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     static final class Propagation {

@@ -61,7 +61,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private volatile LocalParticipants localParticipants = new LocalParticipants();
     private volatile boolean leasesIds = true;
 
-    /** Uses a fixed secret. The request timeout must exceed the 5 s for which a coordinator holds a commit. */
+    /** Uses a fixed secret. The request timeout must exceed the 5 s for which a commit request may be held. */
     public RestCoordinatorClient(
             List<URI> coordinators, @Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
         this(ClientSecurity.of(secret), coordinators, connectTimeout, requestTimeout);

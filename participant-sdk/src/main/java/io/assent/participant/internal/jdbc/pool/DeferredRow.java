@@ -19,7 +19,7 @@ final class DeferredRow {
     /** The number of the last savepoint that precedes the row, or 0 until that has been inserted. */
     private int savepointsBefore;
 
-    /** Creates a pending row. The reinsert follows a rollback to a savepoint, when the branch has a snapshot. */
+    /** The reinsert follows a rollback to a savepoint, by which time the branch already has a snapshot. */
     DeferredRow(JdbcCall insert, JdbcCall reinsert) {
         this.pending = insert;
         this.reinsert = reinsert;

@@ -37,7 +37,9 @@ public final class PartialProxies {
 
     /** Creates a proxy with identity-based equality. The handler receives null if a method has no arguments. */
     public <T> T of(Class<T> type, Object target, InvocationHandler handler) {
-        return type.cast(factories.computeIfAbsent(type, this::generate).newInstance(callbacks(target, handler)));
+        Factory known = factories.get(type); // computeIfAbsent locks if two types share a bin.
+        Factory factory = known != null ? known : factories.computeIfAbsent(type, this::generate);
+        return type.cast(factory.newInstance(callbacks(target, handler)));
     }
 
     private static Callback[] callbacks(Object target, InvocationHandler handler) {

@@ -79,7 +79,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         this.post = post;
     }
 
-    /** Selects which acceptor URLs in a PREPARE may be called. */
+    /** Selects which acceptor URLs in a PREPARE may receive votes, and with them the secret. */
     public enum Recipients {
         /** Any URL, because a secret proves that the PREPARE came from a coordinator. */
         ALL,
