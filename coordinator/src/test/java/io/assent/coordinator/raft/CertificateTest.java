@@ -84,6 +84,18 @@ class CertificateTest {
         }
     }
 
+    @Test
+    void aNodeOffersItsCertificateAfterTheAuthorityIsReplacedByOneWithAnotherName() throws Exception {
+        Tls tls = Tls.of("assent.raft.ssl-bundle", selfSigned("old"));
+        try (LogCluster cluster = new LogCluster(directory, 1, 1, Map.of(), tls).startAll()) {
+            tls.renew(selfSigned("new", "successor"));
+
+            GrpcTlsConfig ofNode =
+                    new PeerCredentials(tls, List::of).tlsConfig().orElseThrow();
+            assertThatThrownBy(() -> listGroups(cluster, ofNode)).hasMessageContaining("serves only replication");
+        }
+    }
+
     private static RaftProperties clientProperties() {
         RaftProperties properties = new RaftProperties();
         RaftClientConfigKeys.Rpc.setRequestTimeout(properties, TimeDuration.valueOf(60, TimeUnit.SECONDS));
@@ -91,13 +103,17 @@ class CertificateTest {
     }
 
     private static void listGroups(LogCluster cluster, SslBundle keys, SslBundle trust) throws IOException {
-        Parameters parameters = new Parameters();
-        GrpcConfigKeys.TLS.setConf(
-                parameters,
+        listGroups(
+                cluster,
                 new GrpcTlsConfig(
                         keys.getManagers().getKeyManagers()[0],
                         trust.getManagers().getTrustManagers()[0],
                         true));
+    }
+
+    private static void listGroups(LogCluster cluster, GrpcTlsConfig tls) throws IOException {
+        Parameters parameters = new Parameters();
+        GrpcConfigKeys.TLS.setConf(parameters, tls);
         RaftPeer peer = RaftPeer.newBuilder()
                 .setId("n1")
                 .setAddress(cluster.peers().getFirst().address())
@@ -113,6 +129,10 @@ class CertificateTest {
     }
 
     private SslBundle selfSigned(String file) throws IOException, InterruptedException {
+        return selfSigned(file, "node");
+    }
+
+    private SslBundle selfSigned(String file, String subject) throws IOException, InterruptedException {
         Path store = directory.resolve(file + ".p12");
         Process keytool = new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
@@ -123,7 +143,7 @@ class CertificateTest {
                         "-keyalg",
                         "EC",
                         "-dname",
-                        "CN=node",
+                        "CN=" + subject,
                         "-ext",
                         "SAN=ip:127.0.0.1",
                         "-keystore",

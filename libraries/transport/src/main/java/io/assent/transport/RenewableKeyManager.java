@@ -5,6 +5,7 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -40,15 +41,27 @@ final class RenewableKeyManager extends X509ExtendedKeyManager {
     }
 
     /** The current version, followed by the previous one if there is one. */
-    private volatile List<Version> versions;
+    private final AtomicReference<List<Version>> versions;
+
+    private final boolean offersAnyCertificate;
 
     RenewableKeyManager(SslBundle bundle) {
-        this.versions = List.of(new Version(0, delegateOf(bundle)));
+        this(new AtomicReference<>(List.of(new Version(0, delegateOf(bundle)))), false);
     }
 
-    synchronized void renew(SslBundle bundle) {
-        Version previous = versions.getFirst();
-        versions = List.of(new Version(previous.number() + 1, delegateOf(bundle)), previous);
+    private RenewableKeyManager(AtomicReference<List<Version>> versions, boolean offersAnyCertificate) {
+        this.versions = versions;
+        this.offersAnyCertificate = offersAnyCertificate;
+    }
+
+    /** Returns a view that offers a client certificate even if the server does not list its authority. */
+    RenewableKeyManager offeringAnyCertificate() {
+        return new RenewableKeyManager(versions, true);
+    }
+
+    void renew(SslBundle bundle) {
+        X509ExtendedKeyManager delegate = delegateOf(bundle);
+        versions.updateAndGet(old -> List.of(new Version(old.getFirst().number() + 1, delegate), old.getFirst()));
     }
 
     private static X509ExtendedKeyManager delegateOf(SslBundle bundle) {
@@ -56,12 +69,18 @@ final class RenewableKeyManager extends X509ExtendedKeyManager {
     }
 
     private @Nullable String choose(Function<X509ExtendedKeyManager, @Nullable String> choice) {
-        Version current = versions.getFirst();
+        Version current = versions.get().getFirst();
         return current.qualify(choice.apply(current.delegate()));
     }
 
+    private @Nullable String chooseForClient(
+            Principal[] issuers, BiFunction<X509ExtendedKeyManager, Principal @Nullable [], @Nullable String> choice) {
+        String listed = choose(delegate -> choice.apply(delegate, issuers));
+        return listed == null && offersAnyCertificate ? choose(delegate -> choice.apply(delegate, null)) : listed;
+    }
+
     private <T> @Nullable T lookUp(String alias, BiFunction<X509ExtendedKeyManager, String, @Nullable T> lookup) {
-        for (Version version : versions) {
+        for (Version version : versions.get()) {
             if (alias.startsWith(version.prefix())) {
                 return lookup.apply(
                         version.delegate(), alias.substring(version.prefix().length()));
@@ -72,19 +91,19 @@ final class RenewableKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public String @Nullable [] getClientAliases(String keyType, Principal[] issuers) {
-        Version current = versions.getFirst();
+        Version current = versions.get().getFirst();
         return current.qualify(current.delegate().getClientAliases(keyType, issuers));
     }
 
     @Override
     public String @Nullable [] getServerAliases(String keyType, Principal[] issuers) {
-        Version current = versions.getFirst();
+        Version current = versions.get().getFirst();
         return current.qualify(current.delegate().getServerAliases(keyType, issuers));
     }
 
     @Override
     public @Nullable String chooseClientAlias(String[] keyTypes, Principal[] issuers, Socket socket) {
-        return choose(delegate -> delegate.chooseClientAlias(keyTypes, issuers, socket));
+        return chooseForClient(issuers, (delegate, listed) -> delegate.chooseClientAlias(keyTypes, listed, socket));
     }
 
     @Override
@@ -94,7 +113,8 @@ final class RenewableKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public @Nullable String chooseEngineClientAlias(String[] keyTypes, Principal[] issuers, SSLEngine engine) {
-        return choose(delegate -> delegate.chooseEngineClientAlias(keyTypes, issuers, engine));
+        return chooseForClient(
+                issuers, (delegate, listed) -> delegate.chooseEngineClientAlias(keyTypes, listed, engine));
     }
 
     @Override

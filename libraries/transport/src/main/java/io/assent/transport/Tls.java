@@ -132,9 +132,15 @@ public final class Tls {
         }
     }
 
-    /** Returns the key manager of a configuration that was created from a bundle. */
+    /**
+     * Returns the key manager of a configuration that was created from a bundle, for mutual TLS through Netty.
+     *
+     * <p>A Netty server lists the authorities that it trusted at startup, even after a renewal. This manager therefore
+     * offers a certificate whether or not the server lists its authority. HTTP clients respect the list: their servers
+     * keep it current, and may accept a client without a certificate but reject one with an unknown certificate.
+     */
     public KeyManager keyManager() {
-        return Objects.requireNonNull(keys);
+        return Objects.requireNonNull(keys).offeringAnyCertificate();
     }
 
     /** Returns the trust manager of a configuration that was created from a bundle. */
