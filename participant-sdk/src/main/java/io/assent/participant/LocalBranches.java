@@ -49,8 +49,7 @@ public interface LocalBranches {
      * Waits until the current thread may initiate a transaction, so that threads remain for the requests that
      * complete transactions.
      *
-     * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires, or the service
-     *     is overloaded
+     * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires
      */
     default Scope admitInitiator(Duration timeout) {
         return () -> {};

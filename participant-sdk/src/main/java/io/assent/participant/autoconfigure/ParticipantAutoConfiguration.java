@@ -1,25 +1,19 @@
 package io.assent.participant.autoconfigure;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.http.InitiatorAdmission;
 import io.assent.participant.internal.http.TomcatThreads;
 import io.assent.participant.internal.jdbc.OrmSupport;
-import io.assent.participant.internal.jdbc.pool.BranchAdmission;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import io.assent.participant.internal.xa.http.AcceptorClient;
 import io.assent.participant.internal.xa.http.PeerClient;
-import io.assent.participant.internal.xa.resource.XaDatabase;
 import io.assent.participant.internal.xa.spring.OwnBranches;
 import io.assent.participant.internal.xa.spring.OwnParticipants;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.spring.XaParticipant;
-import java.util.List;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -124,24 +118,13 @@ public final class ParticipantAutoConfiguration {
             UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,
             ObjectProvider<OrmSupport> orm,
-            ObjectProvider<BranchResource> resources,
             ApplicationContext application) {
         boolean tomcat = ClassUtils.isPresent(
                 "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
-        Supplier<List<BranchAdmission>> pools = SingletonSupplier.of(() -> resources.stream()
-                .filter(XaDatabase.class::isInstance)
-                .map(resource -> ((XaDatabase) resource).pool().admission())
-                .toList());
-        InitiatorAdmission admission = new InitiatorAdmission(
-                tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator,
-                () -> pools.get().stream()
-                        .mapToInt(BranchAdmission::waitingInitiators)
-                        .sum(),
-                System::nanoTime);
         return new OwnBranches(
                 units,
                 SingletonSupplier.of(manager::getIfUnique),
                 orm.getIfAvailable(() -> OrmSupport.NONE),
-                admission::admit);
+                tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator);
     }
 }

@@ -5,13 +5,12 @@ import java.math.BigDecimal;
 import java.net.URI;
 import java.util.Map;
 import org.springframework.http.MediaType;
+import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
 /** Transfers that pause while they hold a connection but no lock, so that the connection pool limits their rate. */
-@RestController
+@Service
 class SlowTransfers {
 
     private static final BigDecimal AMOUNT = new BigDecimal("0.01");
@@ -28,14 +27,12 @@ class SlowTransfers {
 
     @DistributedTransactional
     @Transactional
-    @PostMapping("/slow/distributed")
-    void distributed(String account, URI bank, long pause) throws InterruptedException {
+    public void distributed(String account, URI bank, long pause) throws InterruptedException {
         transfer(account, bank + "/accounts/{account}/credit", pause);
     }
 
     @Transactional
-    @PostMapping("/slow/local")
-    void local(String account, URI bank, long pause) throws InterruptedException {
+    public void local(String account, URI bank, long pause) throws InterruptedException {
         transfer(account, bank + "/plain/accounts/{account}/credit", pause);
     }
 

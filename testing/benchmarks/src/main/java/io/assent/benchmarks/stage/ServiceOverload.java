@@ -39,7 +39,8 @@ import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
  * Offers a Spring initiator ten times its best rate, and then the same service with local transactions. It measures
  * the goodput, the slowest unrelated read and the recovery, on platform threads and on virtual threads.
  *
- * <p>The pool limits the rate. Where the CPU is the limit instead, the rejections lower the goodput.
+ * <p>The controller sheds load with Spring's {@code @ConcurrencyLimit}. Local transactions run with that limit and without
+ * it. The pool limits the rate. Where the CPU is the limit instead, the rejections lower the goodput.
  */
 final class ServiceOverload {
 
@@ -104,7 +105,7 @@ final class ServiceOverload {
                 "-Dserver.shutdown=immediate");
     }
 
-    /** Local transactions come last, because their queue outlasts the measurement. */
+    /** Local transactions without a limit come last, because their queue outlasts the measurement. */
     private void compare(String threads, Table table, Report report) {
         ClosedLoop.warmUp(transfers("distributed", Banks.ATOMIC, Duration.ZERO), CONNECTIONS, WARM_UP);
         Workload distributed = transfers("distributed", Banks.ATOMIC, PAUSE);
@@ -112,12 +113,14 @@ final class ServiceOverload {
         Callers.each(
                 BURST, BURST, number -> failed.add(distributed.attempt(number).isCommitted() ? 0 : 1));
         report.requireZero(STAGE, "failures in a burst of " + BURST + " callers, " + threads, failed.sum());
-        Result assent = measure(distributed);
-        add(table, "Assent, " + threads, assent, report);
+        Result assent = measure(transfers("limited/distributed", Banks.ATOMIC, PAUSE));
+        add(table, "Assent with a limit, " + threads, assent, report);
         report.requireZero(
                 STAGE, "wrong totals, " + threads, Polling.within(MAX_RECOVERY, banks::isTotalUnchanged) ? 0 : 1);
 
         ClosedLoop.warmUp(transfers("local", Banks.NON_ATOMIC, Duration.ZERO), CONNECTIONS, WARM_UP);
+        Result limited = measure(transfers("limited/local", Banks.NON_ATOMIC, PAUSE));
+        add(table, "Local transactions with a limit, " + threads, limited, report);
         Result local = measure(transfers("local", Banks.NON_ATOMIC, PAUSE));
         add(table, "Local transactions, " + threads, local, report);
 

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Decides which branch gets the next connection, so that the pools of services that call each other do not deadlock.
@@ -38,7 +37,6 @@ public final class BranchAdmission {
     private final NavigableSet<Request> queue = new TreeSet<>(
             Comparator.<Request>comparingInt(request -> -request.permit().depth())
                     .thenComparingLong(Request::number));
-    private final AtomicInteger waitingInitiators = new AtomicInteger();
     private long requests;
 
     BranchAdmission(int limit) {
@@ -50,8 +48,6 @@ public final class BranchAdmission {
         Request request = enqueue(permit);
         permit.begin(reason -> request.result().complete(Optional.of(reason)));
         boolean acquired = false;
-        int initiators = permit.isOfInitiator() ? 1 : 0;
-        waitingInitiators.addAndGet(initiators);
         try {
             Optional<AbortReason> cancelled = request.result().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             if (cancelled.isPresent()) {
@@ -65,7 +61,6 @@ public final class BranchAdmission {
             Thread.currentThread().interrupt();
             throw new SQLTransientConnectionException("Interrupted while waiting for a connection for a branch", e);
         } finally {
-            waitingInitiators.addAndGet(-initiators);
             permit.end();
             if (!acquired) {
                 withdraw(request);
@@ -98,11 +93,6 @@ public final class BranchAdmission {
             granted.add(next.permit());
             next.result().complete(Optional.empty());
         }
-    }
-
-    /** Returns the number of initiating requests that wait for a connection. */
-    public int waitingInitiators() {
-        return waitingInitiators.get();
     }
 
     public synchronized List<BranchPermit> granted() {

@@ -8,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.web.context.request.RequestContextHolder;
 
 /** A branch's claim on a connection of the pool, and the wait in which that branch may be blocked. Thread-safe. */
 public final class BranchPermit {
@@ -36,7 +35,6 @@ public final class BranchPermit {
 
     private final TransactionId transaction;
     private final int depth;
-    private final boolean initiating = isInitiating();
     private final long requestedAt = System.nanoTime();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable String session;
@@ -55,16 +53,6 @@ public final class BranchPermit {
 
     int depth() {
         return depth;
-    }
-
-    /** Returns whether a request to this service has initiated the transaction. Background jobs do not count. */
-    boolean isOfInitiator() {
-        return initiating;
-    }
-
-    private static boolean isInitiating() {
-        TransactionContext context = TransactionContext.current();
-        return context != null && context.isInitiated() && RequestContextHolder.getRequestAttributes() != null;
     }
 
     /** A called service does not know the branches of concurrent calls. */

@@ -18,17 +18,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Import;
 
 /** Tests a service whose only connection for branches is taken, while initiating requests keep arriving. */
 @SystemTest
-@ExtendWith(OutputCaptureExtension.class)
 class OverloadedInitiatorTest {
 
     private static final int BURST = 200;
@@ -41,8 +37,7 @@ class OverloadedInitiatorTest {
 
     @ParameterizedTest(name = "virtual threads: {0}")
     @ValueSource(booleans = {false, true})
-    void servesABurstAndRejectsRequestsBehindAStandingQueue(boolean virtual, @TempDir Path folder, CapturedOutput log)
-            throws Exception {
+    void servesEveryRequestOfAStandingQueue(boolean virtual, @TempDir Path folder) throws Exception {
         try (FakeCoordinator coordinator = new FakeCoordinator(114);
                 Bank bank = Bank.start(
                         coordinator,
@@ -50,39 +45,22 @@ class OverloadedInitiatorTest {
                         Application.class,
                         "spring.threads.virtual.enabled=" + virtual,
                         "spring.datasource.hikari.connection-timeout=120000",
-                        "logging.level.org.apache.catalina.core.ContainerBase=error",
                         "assent.participant.connections=1",
                         "assent.initiator.timeout=2m");
                 ExecutorService callers = Executors.newCachedThreadPool()) {
             XaPool pool = ((XaDatabase) bank.bean(BranchResource.class)).pool();
             BorrowedSession only = pool.borrow(new BranchPermit(InProcessCoordinator.issue(), 0), MAX_WAIT);
             List<Future<Bank.Response>> burst = new ArrayList<>();
-            List<Future<Bank.Response>> later = new ArrayList<>();
             try {
                 for (int i = 0; i < BURST; i++) {
                     burst.add(callers.submit(() -> order(bank)));
                 }
-                // Three quarters of Tomcat's threads reach the pool, and the other requests wait for a thread.
-                await().atMost(MAX_WAIT)
-                        .failFast(() -> assertThat(burst)
-                                .filteredOn(Future::isDone)
-                                .map(order -> order.get().body())
-                                .isEmpty())
-                        .until(() -> arrived.get() == BURST
-                                && pool.admission().waitingInitiators() == (virtual ? BURST : 150));
-                await().atMost(MAX_WAIT).until(() -> {
-                    later.add(callers.submit(() -> order(bank)));
-                    return later.stream().anyMatch(Future::isDone);
+                await().atMost(MAX_WAIT).until(() -> arrived.get() == BURST);
+                await().atMost(MAX_WAIT).during(Duration.ofSeconds(2)).until(() -> {
+                    burst.add(callers.submit(() -> order(bank)));
+                    return burst.stream().noneMatch(Future::isDone);
                 });
 
-                Bank.Response rejected = later.stream()
-                        .filter(Future::isDone)
-                        .findFirst()
-                        .orElseThrow()
-                        .get();
-                assertThat(rejected.status()).isEqualTo(503);
-                assertThat(rejected.http().headers().firstValue("Retry-After")).hasValue("1");
-                assertThat(log).contains("Requests arrive faster").doesNotContain("\tat ");
                 assertThat(bank.callPlain(() -> "unrelated").status()).isEqualTo(200);
             } finally {
                 only.release();
