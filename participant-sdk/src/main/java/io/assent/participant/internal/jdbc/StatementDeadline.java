@@ -62,7 +62,7 @@ public final class StatementDeadline {
     private static void restore(Statement statement, int seconds) {
         try {
             statement.setQueryTimeout(seconds);
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("Failed to restore the timeout of a statement", e);
         }
     }

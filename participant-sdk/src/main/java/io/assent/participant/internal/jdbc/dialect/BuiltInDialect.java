@@ -95,6 +95,14 @@ public interface BuiltInDialect {
     default void beforeRecovery(Connection connection) throws SQLException {}
 
     /**
+     * Returns the identity of the connection's server, if the driver cancels a statement by sending the session's number
+     * over a new connection. Otherwise returns null.
+     */
+    default @Nullable String serverOf(Connection connection) throws SQLException {
+        return null;
+    }
+
+    /**
      * Ends the session of a connection that another thread may be using, without committing anything (rule P15). If
      * possible, it also cancels what the SDK does not see, such as a cursor's fetch or a call of the driver's own API.
      */

@@ -94,7 +94,7 @@ final class WrappedXaConnection implements XAConnection {
             if (isReplaced()) {
                 wrapper.unwrap(innerType).close();
             }
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("The connection behind a wrapping driver was already closed or broken", e);
         }
     }

@@ -123,7 +123,7 @@ public final class XaPool implements AutoCloseable {
             } else {
                 pool.evictConnection(connection); // A close would try to reset the evicted connection's settings.
             }
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("Discarded a connection that could not be returned to the pool", e);
         } finally {
             borrowed.decrementAndGet();

@@ -13,6 +13,7 @@ import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import javax.sql.XAConnection;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
@@ -33,6 +34,9 @@ public final class XaSession {
 
     private final XAConnection xaConnection;
     private final Dialect dialect;
+
+    /** Opens further connections to the session's address, outside the pool. */
+    private final DataSource origin;
 
     /** The dialect's operations that are not part of the public interface. */
     private final BuiltInDialect engine;
@@ -60,6 +64,9 @@ public final class XaSession {
     /** The database's own ID of this session, by which it reports lock waits. Read for the first branch. */
     private @Nullable String id;
 
+    /** The session's server, if the driver could send a cancellation to another. Read for the first branch. */
+    private volatile @Nullable String server;
+
     /** The permit of the latest branch. */
     private @Nullable BranchPermit permit;
 
@@ -82,8 +89,9 @@ public final class XaSession {
     private int isolation = Connection.TRANSACTION_NONE;
 
     /** Takes over the XA connection. The timeout limits XA calls and the SDK's own statements. */
-    XaSession(XAConnection xaConnection, Dialect dialect, Duration timeout) throws SQLException {
+    XaSession(XAConnection xaConnection, DataSource origin, Dialect dialect, Duration timeout) throws SQLException {
         this.xaConnection = xaConnection;
+        this.origin = origin;
         this.dialect = dialect;
         this.engine = BuiltInDialect.of(dialect);
         XAResource driver = xaConnection.getXAResource();
@@ -121,6 +129,7 @@ public final class XaSession {
     /** Gives the session to the branch that is about to begin. */
     public void assignTo(BranchPermit next) throws SQLException {
         if (id == null) {
+            server = engine.serverOf(physical);
             id = engine.lockWaits().sessionOf(physical);
         }
         next.setSession(id, false);
@@ -225,15 +234,15 @@ public final class XaSession {
     }
 
     private boolean resetConnection() {
-        networkTimeout.useSdkTimeout();
-        engine.afterBranch(physical);
         try {
+            networkTimeout.useSdkTimeout();
+            engine.afterBranch(physical);
             // On MariaDB and MySQL this costs a round trip, and the next branch would need another one.
             if (dialect.needsAutoCommitOff()) {
                 restoreAutoCommit();
             }
             return true;
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("Discarding a connection that could not be reset", e);
             return false;
         }
@@ -272,8 +281,27 @@ public final class XaSession {
     /** Closes the connection of a branch that is not prepared, while another thread may be using it (rule P15). */
     public void disconnect() {
         disconnected = true;
-        closeQuietly(() -> engine.disconnect(physical));
+        if (canCancel()) {
+            closeQuietly(() -> engine.disconnect(physical));
+        }
         terminate();
+    }
+
+    /**
+     * Returns whether the driver's cancellation would reach this session's server. After a failover, the same address
+     * leads to a server on which the session's number belongs to someone else, whose query {@code KILL} would end.
+     */
+    public boolean canCancel() {
+        String own = server;
+        if (own == null) {
+            return true;
+        }
+        try (Connection other = origin.getConnection()) {
+            return own.equals(engine.serverOf(other));
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Failed to identify the server that a cancellation would reach", e);
+            return false;
+        }
     }
 
     /** Returns whether {@link #disconnect} has left the rollback to the database. */
@@ -286,11 +314,12 @@ public final class XaSession {
         closeQuietly(xaConnection::close);
     }
 
+    /** No failure may skip the next step. On Java 24, {@code abort} throws a SecurityException up to pgjdbc 42.7.5. */
     private static void closeQuietly(JdbcCall closing) {
         try {
             closing.run();
-        } catch (SQLException e) {
-            LOG.debug("An XA connection was already broken when it was closed", e);
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("A step in closing an XA connection failed", e);
         }
     }
 

@@ -33,12 +33,12 @@ final class XaSessionSource extends AbstractDataSource {
     public Connection getConnection() throws SQLException {
         XAConnection opened = dialect.guard().xaConnection(xaDataSource.get().getXAConnection());
         try {
-            Connection connection = new XaSession(opened, dialect, timeout).connection();
+            Connection connection = new XaSession(opened, this, dialect, timeout).connection();
             for (String statement : initSql) {
                 Sql.execute(connection, statement);
             }
             return connection;
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             opened.close();
             throw e;
         }

@@ -96,7 +96,16 @@ public final class ReadOnlySession {
             LOG.info("Discarding a connection that could not be reset to read-write: {}", e.getMessage());
         }
         if (readOnly) {
+            discard();
+        }
+    }
+
+    /** Closes the driver's connection, so that the pool does not lend it again. */
+    private void discard() throws SQLException {
+        try {
             connection.abort(Runnable::run);
+        } catch (RuntimeException e) {
+            connection.unwrap(Connection.class).close(); // On Java 24, pgjdbc up to 42.7.5 cannot abort.
         }
     }
 }

@@ -240,7 +240,7 @@ public abstract class BranchSession {
             cancel();
             try {
                 xaSession().engine().lockWaits().wake(xaSession().connection(), waiting);
-            } catch (SQLException e) {
+            } catch (SQLException | RuntimeException e) {
                 LOG.debug("Failed to end a lock wait", e);
             }
         };
@@ -249,13 +249,14 @@ public abstract class BranchSession {
     /** Cancels the running statement and rejects further ones. Any thread may call this method. */
     public void cancel() {
         failure.recordCancellation();
-        Statement current = running;
-        if (current != null) {
-            try {
+        try {
+            // The check can take a moment, so the statement is read again afterwards.
+            Statement current = running != null && xaSession().canCancel() ? running : null;
+            if (current != null) {
                 current.cancel();
-            } catch (SQLException e) {
-                LOG.debug("Failed to cancel a statement", e);
             }
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Failed to cancel a statement", e);
         }
     }
 

@@ -83,9 +83,10 @@ final class OutsideConnection implements SqlHandler {
         }
         switch (name) {
             case "close" -> {
-                session.reset();
-                restoreIsolation(); // The end of the transaction may have failed.
-                target.close();
+                try (target) {
+                    session.reset();
+                    restoreIsolation(); // The end of the transaction may have failed.
+                }
                 return null;
             }
             case "isWrapperFor", "unwrap" -> {
@@ -168,7 +169,7 @@ final class OutsideConnection implements SqlHandler {
         try {
             restartAt(previousIsolation);
             previousIsolation = null;
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("Failed to restore the isolation level of a connection", e);
         }
     }

@@ -281,7 +281,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         }
         try {
             xaSession().disconnect();
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("The pool has already closed the connection", e);
         }
     }

@@ -155,4 +155,10 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
                         + " its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
         return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
     }
+
+    @Override
+    public final String serverOf(Connection connection) throws SQLException {
+        return Sql.text(connection, "SELECT CONCAT_WS(' ', @@hostname, @@port, @@datadir)")
+                .orElseThrow();
+    }
 }

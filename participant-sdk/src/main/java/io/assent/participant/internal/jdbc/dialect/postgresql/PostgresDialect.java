@@ -255,7 +255,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         try {
             Class<?> driver = Class.forName("org.postgresql.PGConnection");
             driver.getMethod("cancelQuery").invoke(connection.unwrap(driver));
-        } catch (ReflectiveOperationException | SQLException e) {
+        } catch (ReflectiveOperationException | SQLException | RuntimeException e) {
             LOG.debug("Failed to cancel the statement of a connection", e);
         }
         BuiltInDialect.super.disconnect(connection);
