@@ -15,15 +15,22 @@ import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.support.JdbcUtils;
 
 /** Tests the routers of {@link RoutedTenantsTest} with entries that are down, or that wrap the primary's pool. */
 @SystemTest
@@ -110,5 +117,83 @@ class RouterEntriesTest {
         assertThat(south.queryForList("SELECT id FROM item", String.class)).containsExactly("tenant");
         assertThat(south.queryForList("SELECT id FROM public.item", String.class))
                 .containsExactly("logged");
+    }
+
+    private static void addWrappers(ApplicationContext application) {
+        AbstractRoutingDataSource router = application.getBean(AbstractRoutingDataSource.class);
+        DataSource pool = application.getBean("master", DataSource.class);
+        router.setTargetDataSources(
+                Map.of("master", pool, "south", tenant(pool, "south"), "logged", new DelegatingDataSource(pool)));
+        router.initialize();
+    }
+
+    @Test
+    void checkOfAWrapperNeedsNoConnectionOfThePoolAndLeavesNoSchemaBehind() {
+        String master = DatabaseServer.postgres().newDatabase();
+        connect(master + "?currentSchema=south").execute("CREATE SCHEMA south;" + ITEMS);
+
+        spring(master, master).run(application -> {
+            addWrappers(application);
+            JdbcService service = JdbcService.of(application);
+            HikariDataSource pool = application.getBean("master", HikariDataSource.class);
+            List<Connection> taken = new ArrayList<>();
+            while (taken.size() < pool.getMaximumPoolSize()) {
+                taken.add(pool.getConnection());
+            }
+
+            service.inBranch(() -> on("logged", () -> service.insert("logged")));
+            assertThatThrownBy(() -> service.inBranch(() -> on("south", () -> service.insert("rejected"))))
+                    .hasStackTraceContaining("propagation = NOT_SUPPORTED");
+            service.inBranch(() -> service.insert("plain"));
+
+            taken.forEach(JdbcUtils::closeConnection);
+            assertThat(service.items()).containsExactly("logged", "plain");
+        });
+    }
+
+    @Test
+    void ownTransactionBehindALazyProxyKeepsTheEntryOfItsFirstStatement() {
+        String master = DatabaseServer.postgres().newDatabase();
+        JdbcTemplate south = connect(master + "?currentSchema=south");
+        south.execute("CREATE SCHEMA south;" + ITEMS);
+
+        spring(master, master)
+                .withPropertyValues(RESET)
+                .withUserConfiguration(Lazy.class)
+                .run(application -> {
+                    addWrappers(application);
+                    JdbcService service = JdbcService.of(application);
+                    Callable<?> tenantAndShared = () -> {
+                        service.insert(UUID.randomUUID().toString());
+                        return on("master", () -> service.jdbc().queryForList("SELECT id FROM public.item"));
+                    };
+                    Work work = application.getBean(Work.class);
+
+                    on("south", () -> service.local(tenantAndShared));
+                    on("south", () -> service.distributedAndLocal(tenantAndShared));
+                    on("south", () -> service.distributed(() -> work.declaredBranch(tenantAndShared)));
+                    for (Callable<?> rejected : List.<Callable<?>>of(
+                            () -> on("south", () -> service.inBranch(tenantAndShared)),
+                            () -> service.distributed(() -> service.local(() -> on("south", tenantAndShared))))) {
+                        assertThatThrownBy(rejected::call).hasStackTraceContaining("propagation = NOT_SUPPORTED");
+                    }
+
+                    assertThat(south.queryForList("SELECT id FROM item")).hasSize(3);
+                    assertThat(south.queryForList("SELECT id FROM public.item")).isEmpty();
+                });
+    }
+
+    /** Makes the service use the router through a lazy proxy. */
+    static class Lazy {
+
+        @Bean
+        JdbcTemplate jdbcTemplate(AbstractRoutingDataSource router) {
+            return new JdbcTemplate(new LazyConnectionDataSourceProxy(router));
+        }
+
+        @Bean
+        DataSourceTransactionManager transactionManager(JdbcTemplate jdbc) {
+            return new DataSourceTransactionManager(jdbc.getDataSource());
+        }
     }
 }

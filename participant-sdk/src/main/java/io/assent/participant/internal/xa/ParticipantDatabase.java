@@ -203,7 +203,7 @@ public final class ParticipantDatabase implements AutoCloseable {
         try (Connection connection = pool.spares().getConnection()) {
             dataSource.replicas().register(participant, prefix, connection, ledger);
         }
-        dataSource.bindToParticipant(participant, traits);
+        dataSource.bindToParticipant(participant, traits, pool);
         return new Opened(
                 resource,
                 ledger,

@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.connection;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Deadline;
-import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
@@ -10,7 +9,6 @@ import io.assent.participant.internal.jdbc.pool.PoolSettings;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
-import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.store.ReplicaDetector;
 import io.assent.participant.internal.xa.store.ReplicaDetector.Finding;
 import java.sql.Connection;
@@ -49,8 +47,6 @@ final class RoutedPools {
     /** The end of the wait for the marker that was last written for each pool. */
     private final Map<DataSource, Deadline> markerWaits = new WeakHashMap<>();
 
-    private final Map<DataSource, String> lastTenants = Collections.synchronizedMap(new WeakHashMap<>());
-
     private final ReentrantLock marking = new ReentrantLock();
 
     /** Returns whether both are the same, or are pools that connect alike. A wrapper may select another tenant. */
@@ -63,32 +59,6 @@ final class RoutedPools {
         DataSource first = poolOf(one);
         DataSource second = poolOf(other);
         return first.equals(second) || PoolSettings.of(first).connectsLike(PoolSettings.of(second));
-    }
-
-    /** Returns whether the selected entry would use the connection's schemas, if it or the opened one is a wrapper. */
-    boolean hasSameTenant(DataSource selected, DataSource opened, Connection connection, UnitOfWorkTracker units)
-            throws SQLException {
-        if (isPool(selected) && isPool(opened)) {
-            return true;
-        }
-        String actual = tenantOf(connection);
-        if (actual.equals(lastTenants.get(selected))) {
-            return true;
-        }
-        // A wrapper must not receive the branch's connection, whose schema it could change.
-        TransactionContext.Scope context = TransactionContext.suspend();
-        TransactionContext.Scope unit = units.suspend();
-        try (context;
-                unit;
-                Connection other = selected.getConnection()) {
-            String wanted = tenantOf(other);
-            lastTenants.put(selected, wanted);
-            return wanted.equals(actual);
-        }
-    }
-
-    private static String tenantOf(Connection connection) throws SQLException {
-        return connection.getCatalog() + " " + ReplicaDetector.schemasOf(DruidFilters.bypass(connection));
     }
 
     /** Returns whether the pool behind the selected entry is known to lead to a replica of the participant. */
@@ -163,7 +133,8 @@ final class RoutedPools {
         return unproxied(Objects.requireNonNullElse(DataSourceChain.unwrap(end, HikariDataSource.class), end));
     }
 
-    private static boolean isPool(DataSource entry) {
+    /** Returns whether the entry is a pool itself, and not a wrapper of one. */
+    static boolean isPool(DataSource entry) {
         return unproxied(entry).equals(poolOf(entry));
     }
 

@@ -10,7 +10,6 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -44,19 +43,51 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
             // A lazy proxy asks for the connection only when its transaction is already active.
             boolean atBegin = !TransactionSynchronizationManager.isActualTransactionActive();
             Connection connection = WatchedDataSource.proceed(call);
-            // Outside a transaction or a step, the key is not read, because it may change with every call.
-            AtomicReference<@Nullable DataSource> opened =
-                    new AtomicReference<>(TransactionContext.current() == null ? null : guard.currentEntry());
-            return RoutedConnection.of(connection, guard, sql -> {
-                if (TransactionContext.current() == null && WriteConfinement.awaitsFirstWrite()) {
-                    opened.set(guard.currentEntry()); // A step is about to write its record.
-                }
-                // Without the SDK, the application's own transaction would also keep this connection.
-                if (!atBegin || !EnclosingTransaction.isBegunByApplication()) {
-                    guard.check(connection, opened.get(), sql);
-                }
-            });
+            return RoutedConnection.of(connection, guard, new Selection(guard, connection, atBegin));
         });
+    }
+
+    /** Compares the entry that has opened one connection with the entry that its statements would use without the SDK. */
+    private static final class Selection implements RoutedConnection.StatementCheck {
+
+        private final SpringRouter guard;
+        private final Connection connection;
+        private final boolean openedAtBegin;
+        private volatile @Nullable DataSource opened;
+
+        /** Whether the application's own transaction has had a statement, at which a lazy proxy fixes the entry. */
+        private volatile boolean fixed;
+
+        private volatile @Nullable DataSource selected;
+
+        Selection(SpringRouter guard, Connection connection, boolean openedAtBegin) {
+            this.guard = guard;
+            this.connection = connection;
+            this.openedAtBegin = openedAtBegin;
+            // Outside a transaction or a step, the key is not read, because it may change with every call.
+            this.opened = TransactionContext.current() == null ? null : guard.currentEntry();
+        }
+
+        @Override
+        public void before(String sql) throws SQLException {
+            boolean beforeRecord = WriteConfinement.awaitsFirstWrite();
+            if (beforeRecord && TransactionContext.current() == null) {
+                opened = guard.currentEntry(); // A step is about to write its record.
+            }
+            boolean ownTransaction = EnclosingTransaction.isBegunByApplication();
+            if (openedAtBegin && ownTransaction) {
+                return; // Without the SDK, that transaction would also keep this connection.
+            }
+            WatchedDataSource actual = guardedSource(connection);
+            if (actual == null) {
+                return;
+            }
+            if (!fixed || !ownTransaction) {
+                selected = guard.selectedPool();
+            }
+            guard.check(actual, selected, opened, connection, sql);
+            fixed = ownTransaction && !beforeRecord;
+        }
     }
 
     private @Nullable DataSource currentEntry() {
@@ -64,17 +95,27 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         return selected == null ? router.getResolvedDefaultDataSource() : selected;
     }
 
-    private void check(Connection connection, @Nullable DataSource opened, String sql) throws SQLException {
+    /** Returns the data source that has opened the connection, or null if its statements need no check. */
+    private static @Nullable WatchedDataSource guardedSource(Connection connection) throws SQLException {
         WatchedDataSource actual =
                 RoutedConnection.isEnclosed(connection) ? WatchedDataSource.behind(connection) : null;
         if (actual == null || DataSourceChain.isRouting(actual.target())) {
-            return;
+            return null;
         }
         if (!actual.hasParticipant()
                 && (connection.getAutoCommit() || TransactionSynchronizationManager.isCurrentTransactionReadOnly())) {
-            return; // The router may spread these queries over several replicas.
+            return null; // The router may spread these queries over several replicas.
         }
-        DataSource selected = selectedPool();
+        return actual;
+    }
+
+    private void check(
+            WatchedDataSource actual,
+            @Nullable DataSource selected,
+            @Nullable DataSource opened,
+            Connection connection,
+            String sql)
+            throws SQLException {
         if (selected != null
                 && !selected.equals(opened)
                 && PoolSettings.of(selected).url() != null

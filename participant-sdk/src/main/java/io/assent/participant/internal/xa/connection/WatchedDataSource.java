@@ -7,6 +7,7 @@ import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.context.LateCommitWarning;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
+import io.assent.participant.internal.jdbc.pool.XaPool;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
@@ -62,7 +63,7 @@ public final class WatchedDataSource {
     private volatile @Nullable Owner owner;
 
     /** The participant whose data source this is. */
-    private record Owner(String participant, DatabaseTraits traits, RoutedPools pools) {}
+    private record Owner(String participant, DatabaseTraits traits, RoutedPools pools, TenantProbe tenants) {}
 
     private WatchedDataSource(DataSource target, String name, UnitOfWorkTracker units, ReplicaDetector replicas) {
         this.target = target;
@@ -130,8 +131,8 @@ public final class WatchedDataSource {
     }
 
     /** Makes this the data source of the participant. */
-    public void bindToParticipant(String participant, DatabaseTraits traits) {
-        owner = new Owner(participant, traits, new RoutedPools());
+    public void bindToParticipant(String participant, DatabaseTraits traits, XaPool sessions) {
+        owner = new Owner(participant, traits, new RoutedPools(), new TenantProbe(sessions, units));
     }
 
     public boolean hasParticipant() {
@@ -160,7 +161,7 @@ public final class WatchedDataSource {
                 own.pools().checkWrite(selected);
             }
         }
-        return own == null || opened == null || own.pools().hasSameTenant(selected, opened, connection, units);
+        return own == null || opened == null || own.tenants().hasSameTenant(selected, opened, connection);
     }
 
     /** Returns whether the connection comes from a data source that is no participant's. */
@@ -268,6 +269,10 @@ public final class WatchedDataSource {
         boolean inUnit = units.position() == WorkPosition.IN_UNIT;
         if (own == null) {
             return otherConnection(pool, inUnit);
+        }
+        Connection substitute = hasLogin ? null : own.tenants().substitute();
+        if (substitute != null) {
+            return substitute;
         }
         BranchSession session = inUnit ? unitSession(own) : readingSession(own);
         if (session == null) {

@@ -1,0 +1,95 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.jdbc.pool.BorrowedSession;
+import io.assent.participant.internal.jdbc.pool.XaPool;
+import io.assent.participant.internal.jdbc.sql.DruidFilters;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
+import io.assent.participant.internal.xa.store.ReplicaDetector;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/**
+ * Finds out which schemas a router's entry selects, by letting it open a connection. Thread-safe.
+ *
+ * <p>An entry that wraps the participant's pool receives a spare session of the SDK instead. It could change the schema
+ * of the transaction's own connection, and a second one from the pool would never arrive once every connection is held
+ * by a transaction that needs this check.
+ */
+final class TenantProbe {
+
+    private final XaPool sessions;
+    private final UnitOfWorkTracker units;
+    private final Map<DataSource, String> lastTenants = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** The threads that are opening a connection through an entry. */
+    private final Map<Thread, Loan> loans = new ConcurrentHashMap<>();
+
+    /** The session that an entry may receive. It is discarded afterwards, because its settings are unknown. */
+    private final class Loan implements AutoCloseable {
+
+        private @Nullable BorrowedSession spare;
+
+        Connection connection() throws SQLException {
+            if (spare == null) {
+                spare = sessions.borrowSpare();
+            }
+            return new SingleConnectionDataSource(spare.connection(), true).getConnection();
+        }
+
+        @Override
+        public void close() {
+            loans.remove(Thread.currentThread());
+            if (spare != null) {
+                spare.discard();
+            }
+        }
+    }
+
+    TenantProbe(XaPool sessions, UnitOfWorkTracker units) {
+        this.sessions = sessions;
+        this.units = units;
+    }
+
+    /** Returns whether the selected entry would use the same schemas as the connection, which another has opened. */
+    boolean hasSameTenant(DataSource selected, DataSource opened, Connection connection) throws SQLException {
+        if (RoutedPools.isPool(selected) && RoutedPools.isPool(opened)) {
+            return true;
+        }
+        String actual = tenantOf(connection);
+        return actual.equals(lastTenants.get(selected)) || actual.equals(probe(selected));
+    }
+
+    private String probe(DataSource entry) throws SQLException {
+        Loan loan = new Loan();
+        loans.put(Thread.currentThread(), loan);
+        TransactionContext.Scope context = TransactionContext.suspend();
+        TransactionContext.Scope unit = units.suspend();
+        try (loan;
+                context;
+                unit;
+                Connection connection = entry.getConnection()) {
+            String tenant = tenantOf(connection);
+            lastTenants.put(entry, tenant);
+            return tenant;
+        }
+    }
+
+    /** Returns the connection that stands in for one of the pool, or null unless this thread is probing an entry. */
+    @Nullable
+    Connection substitute() throws SQLException {
+        Loan loan = loans.isEmpty() ? null : loans.get(Thread.currentThread());
+        return loan == null ? null : loan.connection();
+    }
+
+    private static String tenantOf(Connection connection) throws SQLException {
+        return connection.getCatalog() + " " + ReplicaDetector.schemasOf(DruidFilters.bypass(connection));
+    }
+}
