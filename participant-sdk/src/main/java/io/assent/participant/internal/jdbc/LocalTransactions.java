@@ -21,6 +21,13 @@ public final class LocalTransactions {
         T on(Connection connection) throws SQLException;
     }
 
+    /** Restores a setting. It fails on a broken connection, and must then not replace the error that names the cause. */
+    @FunctionalInterface
+    private interface Reset extends AutoCloseable {
+        @Override
+        void close() throws SQLException;
+    }
+
     private final DataSource dataSource;
     private final Dialect dialect;
 
@@ -43,10 +50,9 @@ public final class LocalTransactions {
                 return run(connection, work);
             }
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-            try {
+            Reset isolation = () -> connection.setTransactionIsolation(defaultIsolation);
+            try (isolation) {
                 return run(connection, work);
-            } finally {
-                connection.setTransactionIsolation(defaultIsolation);
             }
         }
     }
@@ -72,6 +78,13 @@ public final class LocalTransactions {
     private <T extends @Nullable Object> T run(Connection connection, Work<T> work) throws SQLException {
         boolean autoCommit = connection.getAutoCommit();
         connection.setAutoCommit(false);
+        Reset mode = () -> connection.setAutoCommit(autoCommit);
+        try (mode) {
+            return commit(connection, work);
+        }
+    }
+
+    private <T extends @Nullable Object> T commit(Connection connection, Work<T> work) throws SQLException {
         try {
             T result = work.on(connection);
             connection.clearWarnings();
@@ -81,8 +94,6 @@ public final class LocalTransactions {
         } catch (SQLException | RuntimeException e) {
             rollBack(connection, e);
             throw e;
-        } finally {
-            connection.setAutoCommit(autoCommit);
         }
     }
 

@@ -5,13 +5,17 @@ import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.support.EncodedResource;
@@ -29,6 +33,11 @@ public enum Schema {
     NONE;
 
     private static final String FOLDER = "io/assent/participant/schema/";
+    /** The states of PostgreSQL's {@code lock_timeout} and {@code statement_timeout}. */
+    private static final Set<String> TIMEOUT_STATES = Set.of("55P03", "57014");
+
+    private static final int MYSQL_LOCK_WAIT_TIMEOUT = 1205;
+
     private static final Pattern TABLE_NAME = Pattern.compile("(?i)(?<=\\b(?:TABLE|EXISTS|ON)\\s)(?=assent_)");
 
     public static final Tables BRANCH_TABLES =
@@ -103,6 +112,9 @@ public enum Schema {
                 }
                 return;
             } catch (ScriptException e) {
+                if (e.getCause() instanceof SQLException cause) {
+                    refuseIfBlocked(String.join(" or ", tables.names()), cause);
+                }
                 if (tablesExist(connection, dialect, tables)) {
                     return; // Another instance was faster, or the tables are there and the user may not create any.
                 }
@@ -174,7 +186,34 @@ public enum Schema {
     }
 
     private static void probe(Connection connection, String table) throws SQLException {
-        Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");
+        try {
+            Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");
+        } catch (SQLException e) {
+            refuseIfBlocked(table, e);
+            throw e;
+        }
+    }
+
+    /**
+     * Explains the failure of a statement on one of the participant's tables, if it is a timeout.
+     *
+     * @throws StartupRefusedException if it is
+     */
+    public static void refuseIfBlocked(String table, SQLException failure) {
+        Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+        if (cause instanceof SocketTimeoutException
+                || failure instanceof SQLTimeoutException
+                || TIMEOUT_STATES.contains(String.valueOf(failure.getSQLState()))
+                || failure.getErrorCode() == MYSQL_LOCK_WAIT_TIMEOUT) {
+            StartupRefusedException refusal = new StartupRefusedException(
+                    "The database did not respond in time to a statement on the participant's table " + table + " ("
+                            + cause.getMessage() + ").",
+                    "Cancel any statement that holds or awaits a lock on that table, such as VACUUM FULL or ALTER TABLE,"
+                            + " and start again. It may be waiting for a prepared branch that this service must"
+                            + " complete first. If there is none, check the database and the network.");
+            refusal.addSuppressed(failure);
+            throw refusal;
+        }
     }
 
     private static void validate(Connection connection, Dialect dialect, Tables tables) {

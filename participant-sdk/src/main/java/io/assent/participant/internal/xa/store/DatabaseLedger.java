@@ -89,7 +89,7 @@ public final class DatabaseLedger implements Ledger {
                         "SELECT meta_value FROM " + prefix + "assent_meta WHERE meta_key = '" + key + "'")) {
             return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
         } catch (SQLException e) {
-            if (before != null) {
+            if (before != null && !connection.isClosed()) {
                 connection.rollback(before);
             }
             // Engines disagree on the state for a missing table, but these failures say nothing about the table.

@@ -146,7 +146,7 @@ public final class TableLocator {
         List<String> own = new ArrayList<>();
         List<String> unbound = new ArrayList<>();
         for (String schema : schemas.schemasWith(connection, "assent_meta")) {
-            Optional<String> bound = DatabaseLedger.participantOf(connection, prefixOf(connection, schema));
+            Optional<String> bound = participantOf(connection, prefixOf(connection, schema));
             if (bound.isEmpty()) {
                 unbound.add(schema);
             } else if (bound.get().equals(participant)) {
@@ -236,9 +236,16 @@ public final class TableLocator {
 
     private boolean isOwn(Connection connection, String prefix) throws SQLException {
         return !BuiltInDialect.of(dialect).lacksTable(connection, prefix + "assent_meta")
-                && DatabaseLedger.participantOf(connection, prefix)
-                        .filter(participant::equals)
-                        .isPresent();
+                && participantOf(connection, prefix).filter(participant::equals).isPresent();
+    }
+
+    private static Optional<String> participantOf(Connection connection, String prefix) throws SQLException {
+        try {
+            return DatabaseLedger.participantOf(connection, prefix);
+        } catch (SQLException e) {
+            Schema.refuseIfBlocked(prefix + "assent_meta", e);
+            throw e;
+        }
     }
 
     private static String prefixOf(Connection connection, String schema) throws SQLException {
