@@ -25,6 +25,7 @@ public final class RotatingSecret {
 
     private static final int MAX_VALUES = 2;
     private static final Pattern SEPARATOR = Pattern.compile("[\\s,]+");
+    private static final Pattern HEADER_VALUE = Pattern.compile("[\\t\\x20-\\x7e\\x80-\\xff]+");
     private static final Logger LOG = LoggerFactory.getLogger(RotatingSecret.class);
 
     private final String property;
@@ -63,13 +64,24 @@ public final class RotatingSecret {
         return new RotatingSecret(fileProperty, file, read(file, fileProperty), nanos);
     }
 
-    /** Returns a secret that never changes. Text that is not a pair of valid secrets is one secret, as it stands. */
-    public static RotatingSecret fixed(String text) {
-        List<String> parts = List.of(SEPARATOR.split(text.strip(), -1));
+    /**
+     * Returns a secret that never changes. Text that is not a pair of valid secrets is one secret. The white space around
+     * it is ignored, such as the final line break of the file from which a variable was filled.
+     *
+     * @throws SecurityPropertyException if a header cannot contain it. The HTTP client's own error would quote it
+     */
+    public static RotatingSecret fixed(String property, String text) {
+        String stripped = text.strip();
+        List<String> parts = List.of(SEPARATOR.split(stripped, -1));
         boolean pair = parts.size() == MAX_VALUES && parts.stream().allMatch(BearerToken::isValid);
+        if (!pair && !HEADER_VALUE.matcher(stripped).matches()) {
+            throw new SecurityPropertyException(
+                    property + " is blank, or contains a line break or another character that a header cannot contain.",
+                    "Use one secret on one line, such as the output of \"openssl rand -hex 32\", or two during a rotation.");
+        }
         List<BearerToken> values =
-                (pair ? parts : List.of(text)).stream().map(BearerToken::of).toList();
-        return new RotatingSecret("", null, values, () -> 0);
+                (pair ? parts : List.of(stripped)).stream().map(BearerToken::of).toList();
+        return new RotatingSecret(property, null, values, () -> 0);
     }
 
     private static List<BearerToken> read(Path file, String property) {

@@ -31,7 +31,7 @@ record ServiceSecurity(
     /** A literal secret may contain any character, so it is not validated like the contents of a file. */
     private static @Nullable RotatingSecret read(String property, @Nullable String value, @Nullable Path file) {
         return value != null && file == null
-                ? RotatingSecret.fixed(value)
+                ? RotatingSecret.fixed(property, value)
                 : RotatingSecret.of(property, value, file, System::nanoTime);
     }
 

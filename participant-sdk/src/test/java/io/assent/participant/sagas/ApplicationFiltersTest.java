@@ -128,7 +128,7 @@ class ApplicationFiltersTest extends HotelFixture {
     @MethodSource("filters")
     void coordinatorsAndPeersReachTheEndpoints(Filter filter) throws Exception {
         Lra saga = bookBehind(filter);
-        PeerSecret peer = new PeerSecret(RotatingSecret.fixed(FakeLraCoordinator.SECRET), false);
+        PeerSecret peer = new PeerSecret(RotatingSecret.fixed("secret", FakeLraCoordinator.SECRET), false);
         steps.next(() -> {
             throw new IllegalStateException("not yet");
         });

@@ -23,6 +23,11 @@ public final class BaseUrls {
      * @throws IllegalArgumentException if the URL is not valid
      */
     public static void check(String property, URI url, String service) {
+        if (!isValid(url) && url.toString().contains("@")) {
+            // This message does not quote the URL, which may contain a password.
+            throw new IllegalArgumentException(property + ": the base URL of " + service
+                    + " must not contain a user or a password. Remove them, and set assent.security.secret.");
+        }
         if (url.getHost() == null && String.valueOf(url.getRawAuthority()).contains("_")) {
             throw new IllegalArgumentException(property + ": the host of " + url
                     + " contains an underscore, which is not valid in a URL. Use its IP address or another"

@@ -17,7 +17,9 @@ public record ClientSecurity(@Nullable RotatingSecret secret, Tls tls) {
 
     /** Returns the settings for a secret that never changes, with the JVM's default TLS configuration. */
     public static ClientSecurity of(@Nullable String secret) {
-        return new ClientSecurity(secret == null ? null : RotatingSecret.fixed(secret), Tls.jvmDefault(SSL_BUNDLE));
+        return new ClientSecurity(
+                secret == null || secret.isBlank() ? null : RotatingSecret.fixed("The secret", secret),
+                Tls.jvmDefault(SSL_BUNDLE));
     }
 
     /** Returns the headers that authenticate a request now. */

@@ -203,7 +203,7 @@ class SecuredClusterIT {
 
     private static RestCoordinatorClient sdkOfBankA(Server coordinator, Tls tls) {
         return new RestCoordinatorClient(
-                new ClientSecurity(RotatingSecret.fixed(cluster.secrets.secret("bank-a")), tls),
+                new ClientSecurity(RotatingSecret.fixed("secret", cluster.secrets.secret("bank-a")), tls),
                 List.of(coordinator.url()),
                 Duration.ofSeconds(20),
                 Duration.ofSeconds(20));

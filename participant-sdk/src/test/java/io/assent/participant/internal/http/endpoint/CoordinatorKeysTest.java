@@ -164,7 +164,7 @@ class CoordinatorKeysTest {
     @Test
     void endpointBoundSignatureAuthenticatesACoordinatorThatSendsNoSecret() {
         publishKey(pair, null);
-        EndpointAccess access = new EndpointAccess(RotatingSecret.fixed(SECRET), keys, false, null, false);
+        EndpointAccess access = new EndpointAccess(RotatingSecret.fixed("secret", SECRET), keys, false, null, false);
 
         assertThat(identify(access, Map.of(Headers.COORDINATOR_SIGNATURE, sign(pair, "bank-a", NOW + 10))))
                 .isEqualTo(EndpointAccess.Sender.UNKNOWN);
@@ -176,7 +176,7 @@ class CoordinatorKeysTest {
 
     @Test
     void peerCredentialsForOneEndpointAreRejectedAtAnother() {
-        RotatingSecret secret = RotatingSecret.fixed(SECRET);
+        RotatingSecret secret = RotatingSecret.fixed("secret", SECRET);
         PeerSecret peer = new PeerSecret(secret, false);
         EndpointAccess access = new EndpointAccess(secret, keys, true, peer, true);
 

@@ -54,7 +54,7 @@ class BranchEndpointTest {
                 mock(CoordinatorClient.class),
                 InstantSource.system(),
                 CoordinatorKeys.FETCH_INTERVAL);
-        RotatingSecret shared = secret == null ? null : RotatingSecret.fixed(secret);
+        RotatingSecret shared = secret == null ? null : RotatingSecret.fixed("secret", secret);
         return new EndpointAccess(
                 shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared, true), peers);
     }
