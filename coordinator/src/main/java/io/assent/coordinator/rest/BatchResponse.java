@@ -4,10 +4,12 @@ import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
 import java.io.IOException;
@@ -29,6 +31,8 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Executes the items of one batch and streams one final response line for each.
@@ -198,7 +202,7 @@ final class BatchResponse {
             boolean isProblem = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
             Class<?> success = part.item().enlist() != null ? BranchView.class : TransactionView.class;
             Class<?> type = isProblem ? ProblemView.class : success;
-            body = RestJson.STRICT.readValue(written, type);
+            body = readForwarded(written, type);
         }
         return new BatchAnswer(
                 part.index(),
@@ -209,5 +213,20 @@ final class BatchResponse {
                 body instanceof ProblemView problem ? problem : null,
                 null,
                 body instanceof BranchView branch ? branch : null);
+    }
+
+    /**
+     * Reads a leader's response, which has more fields if the leader runs a later release. A parser's own exception would
+     * tell the client that its request was invalid, and so had no effect.
+     */
+    private static Object readForwarded(byte[] body, Class<?> type) {
+        try {
+            return JsonMapper.shared().readValue(body, type);
+        } catch (JacksonException e) {
+            throw RejectedRequestException.of(
+                    ProblemType.NO_QUORUM,
+                    "The response from the leader's URL is not from Assent. Retry the same request, and check any"
+                            + " proxy in front of the leader.");
+        }
     }
 }

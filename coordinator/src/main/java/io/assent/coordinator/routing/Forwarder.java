@@ -5,6 +5,7 @@ import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.transport.BoundedBody;
+import io.assent.transport.ProxyPages;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -15,6 +16,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -84,13 +86,22 @@ public final class Forwarder implements DisposableBean {
      * @param url the base URL of the other node
      * @param timeout the timeout for the response, including its body
      * @return the response, except that 401 becomes 503, because this node has accepted the caller's credential
-     * @throws IOException if no response arrived or it exceeds the size limit, in which case the request may or may
-     *     not have taken effect
+     * @throws IOException if no response arrived, a proxy responded instead, or the response exceeds the size limit.
+     *     The request may or may not have taken effect
      * @throws RejectedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
         ResponseEntity<byte[]> response = forwardVerbatim(request, url, timeout);
-        return response.getStatusCode().isSameCodeAs(HttpStatus.UNAUTHORIZED) ? unavailable(request, url) : response;
+        int status = response.getStatusCode().value();
+        if (status == HttpStatus.UNAUTHORIZED.value()) {
+            return unavailable(request, url);
+        }
+        byte[] error = response.getStatusCode().isError() ? response.getBody() : null;
+        String text = error == null ? "" : new String(error, StandardCharsets.UTF_8);
+        if (ProxyPages.isProxyPage(status, response.getHeaders().getFirst(HttpHeaders.CONTENT_TYPE), text)) {
+            throw new IOException(url + ": " + ProxyPages.describe(status));
+        }
+        return response;
     }
 
     /** Like {@link #forward}, but returns the response whatever its status. */

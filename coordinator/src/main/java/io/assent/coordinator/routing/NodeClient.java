@@ -3,6 +3,7 @@ package io.assent.coordinator.routing;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.wire.ApiPaths;
 import io.assent.transport.BoundedBody;
+import io.assent.transport.ProxyPages;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -153,6 +154,10 @@ public final class NodeClient implements DisposableBean {
 
     private static CompletableFuture<byte[]> bodyOf(HttpResponse<byte[]> response) {
         int status = response.statusCode();
+        String type = response.headers().firstValue("Content-Type").orElse(null);
+        if (ProxyPages.isProxyPage(status, type, "")) {
+            return CompletableFuture.failedFuture(new IOException(response.uri() + ": " + ProxyPages.describe(status)));
+        }
         return HttpStatusCode.valueOf(status).is2xxSuccessful()
                 ? CompletableFuture.completedFuture(response.body())
                 : CompletableFuture.failedFuture(new StatusException(response.uri(), status, response.body()));

@@ -22,10 +22,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 
-/** Tests that the forwarder limits the duration and size of another node's response. */
+/** Tests that the forwarder limits the duration and size of another node's response, and ignores a proxy's. */
 @SystemTest
 class ForwarderTest {
 
@@ -78,6 +80,55 @@ class ForwarderTest {
 
             assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1)))
                     .isInstanceOf(BoundedBody.TooLongException.class);
+        } finally {
+            forwarder.destroy();
+            peer.stop(0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "502, text/plain, nothing upstream, false",
+        "503, text/plain, nothing upstream, false",
+        "504, application/problem+json, {}, false",
+        "404, text/plain, 404 page not found, false",
+        "403, application/json, {}, false",
+        "200, text/html, Under maintenance, false",
+        "302, text/plain, Sign in, false",
+        "200, application/json, {}, true",
+        "409, application/problem+json, {}, true",
+        "404, text/plain, The saga is unknown., true",
+        "404, text/plain, Cancelled, true",
+        "412, text/plain, Closed, true"
+    })
+    void pageOfAProxyCountsAsNoResponse(int status, String type, String body, boolean ours) throws Exception {
+        ClusterProperties properties = new Binder(
+                        new MapConfigurationPropertySource(Map.of("cluster.connect-timeout", "30s")))
+                .bindOrCreate("cluster", ClusterProperties.class);
+        Forwarder forwarder = new Forwarder(properties, Tls.jvmDefault("unused"));
+        IncomingRequest request = new IncomingRequest("GET", "/v1/cluster", new TreeMap<>(), () -> new byte[0], false);
+        HttpServer peer = HttpServers.onFreePort();
+        peer.createContext("/", exchange -> {
+            try (exchange) {
+                exchange.getResponseHeaders().set("Content-Type", type);
+                exchange.sendResponseHeaders(status, 0);
+                exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        peer.start();
+        try {
+            String url = HttpServers.urlOf(peer).toString();
+            if (ours) {
+                assertThat(forwarder
+                                .forward(request, url, Duration.ofMinutes(1))
+                                .getStatusCode()
+                                .value())
+                        .isEqualTo(status);
+            } else {
+                assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1)))
+                        .isInstanceOf(IOException.class)
+                        .hasMessageContaining("not from Assent");
+            }
         } finally {
             forwarder.destroy();
             peer.stop(0);

@@ -14,8 +14,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -48,7 +50,7 @@ final class FakeLraCoordinator implements AutoCloseable {
         final Map<String, String> data = new ConcurrentHashMap<>();
         volatile String status = "Active";
 
-        /** If set, the status of every response about the saga, as from a proxy. */
+        /** If set, the status of every response about the saga, with problem details. */
         volatile int rejection;
 
         /** If not zero, the status of a strict close. A release without that route responds with 404. */
@@ -62,7 +64,23 @@ final class FakeLraCoordinator implements AutoCloseable {
         }
     }
 
-    private record Answer(int status, String body) {}
+    private record Answer(int status, String body, String type) {
+
+        Answer(int status, String body) {
+            this(status, body, "text/plain");
+        }
+
+        static Answer problem(int status, String detail) {
+            return new Answer(
+                    status,
+                    "{\"type\":\"about:blank\",\"title\":\"Error\",\"status\":" + status + ",\"detail\":\"" + detail
+                            + "\"}",
+                    "application/problem+json");
+        }
+    }
+
+    /** The pages with which a proxy responds to the next requests, which do not reach the coordinator. */
+    private final Queue<Answer> proxyPages = new ConcurrentLinkedQueue<>();
 
     FakeLraCoordinator() throws IOException {
         server.setExecutor(threads);
@@ -91,7 +109,15 @@ final class FakeLraCoordinator implements AutoCloseable {
         return sagas.getLast();
     }
 
+    void respondOnceAsAProxy(int status, String type) {
+        proxyPages.add(new Answer(status, status + " page not found", type));
+    }
+
     private Answer handle(HttpExchange exchange) {
+        Answer page = proxyPages.poll();
+        if (page != null) {
+            return page;
+        }
         String[] path = exchange.getRequestURI().getPath().split("/", -1);
         if (path[2].equals("start")) {
             String query = exchange.getRequestURI().getRawQuery();
@@ -104,7 +130,7 @@ final class FakeLraCoordinator implements AutoCloseable {
                 .filter(saga -> SagaContext.of(saga.url).id().equals(path[2]))
                 .findFirst()
                 .map(saga -> saga.rejection != 0
-                        ? new Answer(saga.rejection, "Sign in")
+                        ? Answer.problem(saga.rejection, "Sign in")
                         : checkReceipts(saga, exchange).orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
                             case "join" -> join(saga, exchange);
                             case "close" -> end(saga, "Closed", "complete", 404);
@@ -152,7 +178,7 @@ final class FakeLraCoordinator implements AutoCloseable {
     /** Rejects the request if the saga has a participant without the initiator's token. */
     private Answer closeStrictly(Lra saga, HttpExchange exchange) {
         if (saga.strictCloseRejection != 0) {
-            return new Answer(saga.strictCloseRejection, "No such route.");
+            return Answer.problem(saga.strictCloseRejection, "No such route.");
         }
         String token =
                 exchange.getRequestHeaders().getFirst(LraHeaders.RECEIPTS).substring(0, 8);
@@ -201,6 +227,7 @@ final class FakeLraCoordinator implements AutoCloseable {
     private static void respond(HttpExchange exchange, Answer answer) throws IOException {
         byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
         try (exchange) {
+            exchange.getResponseHeaders().set("Content-Type", answer.type());
             exchange.sendResponseHeaders(answer.status(), body.length);
             exchange.getResponseBody().write(body);
         }

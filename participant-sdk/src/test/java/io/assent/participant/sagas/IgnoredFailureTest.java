@@ -252,7 +252,7 @@ class IgnoredFailureTest extends HotelFixture {
     void nestedSagaWithAStepAndAnUnknownOutcomeCancelsItsParent(String end) {
         Script stepAndOutage = () -> {
             steps.room(ADA);
-            coordinator.last().status = "Unreadable";
+            coordinator.last().rejection = 200; // The response has no status of the saga.
         };
 
         assertFails(

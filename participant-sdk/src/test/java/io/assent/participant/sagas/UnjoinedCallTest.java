@@ -10,6 +10,8 @@ import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 
@@ -70,6 +72,17 @@ class UnjoinedCallTest extends HotelFixture {
         assertThat(coordinator.last().reason).startsWith("hidden-step its%20request");
     }
 
+    @ParameterizedTest
+    @CsvSource({"404, text/plain", "403, text/plain", "302, text/plain", "200, text/html", "412, text/html"})
+    void pageOfAProxyInPlaceOfAJoinOrACloseIsRetried(int status, String type) throws Exception {
+        assertClosesWith("ada", () -> {
+            coordinator.respondOnceAsAProxy(status, type);
+            bookAndIgnoreAFailedMail();
+            assertThat(coordinator.last().links).hasSize(1);
+            coordinator.respondOnceAsAProxy(status, type);
+        });
+    }
+
     @Test
     void failedCallCancelsTheSagaIfTheCoordinatorCannotCheckIt() {
         assertCancelled("the coordinator is too old", () -> {
@@ -79,7 +92,7 @@ class UnjoinedCallTest extends HotelFixture {
     }
 
     @Test
-    void failedCallCancelsTheSagaAndNamesTheStatusIfAProxyRejectsTheCheck() {
+    void failedCallCancelsTheSagaAndNamesTheStatusIfTheCheckIsRejected() {
         assertCancelled("responded with status 403 instead of checking", () -> {
             coordinator.last().strictCloseRejection = 403;
             bookAndIgnoreAFailedMail();

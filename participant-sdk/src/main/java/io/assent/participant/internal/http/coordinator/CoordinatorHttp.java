@@ -12,6 +12,7 @@ import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
+import io.assent.transport.ProxyPages;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -139,6 +140,12 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         Received received = exchange(request);
         HttpResponse<?> head = received.head();
         int status = head.statusCode();
+        if (ProxyPages.isProxyPage(status, header(head, HttpHeaders.CONTENT_TYPE), received.body())) {
+            throw new NoResponseException(
+                    url.getAuthority() + ": " + ProxyPages.describe(status),
+                    duration(header(head, HttpHeaders.RETRY_AFTER)),
+                    null);
+        }
         String text = received.isProblem() ? String.valueOf(problem(received).detail()) : received.body();
         if ((HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
                 || status == HttpStatus.TOO_MANY_REQUESTS.value()) {
