@@ -407,7 +407,8 @@ class H2StepTest extends StepContract {
                 "stored/saga-step-without-schema.sql",
                 "stored/saga-step-with-call.sql",
                 "stored/saga-step-with-names.sql",
-                "stored/saga-step-with-hash.sql"
+                "stored/saga-step-with-hash.sql",
+                "stored/saga-step-with-fingerprint.sql"
             })
     void compensatesAStepThatWasStoredInAnEarlierFormat(String fixture) {
         new ResourceDatabasePopulator(new ClassPathResource(fixture))

@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.internal.value.ValueHashes;
 import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Optional;
@@ -21,8 +22,9 @@ import tools.jackson.databind.JsonNode;
  * can. Named parameters also read the components of a single argument, so that they can replace a record.
  *
  * <p>An argument that the compensation does not take only distinguishes a retry from another call, and may
- * be a password. Only a salt, a dot and its hash are stored, under its name and "#", where no later compensation can
- * mistake them for the value. Earlier releases stored the value itself, or a hash without a salt.
+ * be a password. Only its {@link ValueHashes} are stored, where no later compensation can mistake them for the value: a
+ * salt, a dot and the digest under its name and "#", and the fingerprint under its name and "##". Earlier releases stored
+ * no fingerprint, and before that the value itself or a digest without a salt.
  *
  * @param byName whether the parameters are identified by their names
  */
@@ -30,6 +32,7 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
 
     private static final String NAMES_MARK = "&";
     private static final String DIGEST_MARK = "#";
+    private static final String FINGERPRINT_MARK = "##";
 
     /** The parameter of a method at this index. It is only compared if the compensation does not take it. */
     record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean onlyCompared) {
@@ -62,13 +65,33 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
                     .map(name -> object.get(name).toString());
         }
 
-        private String toProperty(@Nullable Object argument) {
-            return codec.json().writeValueAsString(onlyCompared ? name() + DIGEST_MARK : name()) + ":"
-                    + (onlyCompared ? digest(argument, UUID.randomUUID() + ".") : codec.write(argument));
+        private String toProperties(@Nullable Object argument) {
+            if (!onlyCompared) {
+                return property("", codec.write(argument));
+            }
+            ValueHashes hashes = new ValueHashes(codec, UUID.randomUUID() + ".");
+            return property(DIGEST_MARK, '"' + hashes.salt() + hashes.digest(argument) + '"') + ","
+                    + property(FINGERPRINT_MARK, codec.json().writeValueAsString(hashes.fingerprint(argument)));
         }
 
-        private String digest(@Nullable Object argument, String salt) {
-            return '"' + salt + codec.digest(argument, salt) + '"';
+        private String property(String suffix, String json) {
+            return codec.json().writeValueAsString(name() + suffix) + ":" + json;
+        }
+
+        /** Returns whether the argument has the stored hashes, or empty if it is stored in another way. */
+        private Optional<Boolean> compareHashes(String stored, @Nullable Object argument) {
+            return findIn(stored, DIGEST_MARK).map(json -> {
+                String digest = codec.json().readValue(json, String.class);
+                ValueHashes hashes = new ValueHashes(codec, digest.substring(0, digest.indexOf('.') + 1));
+                Optional<List<String>> fingerprint = findIn(stored, FINGERPRINT_MARK)
+                        .map(array -> List.of(codec.json().readValue(array, String[].class)));
+                if (fingerprint.isEmpty()) {
+                    return digest.equals(hashes.salt() + hashes.earlierDigest(argument));
+                }
+                return fingerprint.get().isEmpty()
+                        ? digest.equals(hashes.salt() + hashes.digest(argument))
+                        : hashes.matches(fingerprint.get(), argument);
+            });
         }
     }
 
@@ -82,7 +105,7 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
             return values.getFirst().codec().write(arguments[values.getFirst().index()]);
         }
         return values.stream()
-                .map(value -> value.toProperty(arguments[value.index()]))
+                .map(value -> value.toProperties(arguments[value.index()]))
                 .collect(Collectors.joining(",", NAMES_MARK + "{", "}"));
     }
 
@@ -97,14 +120,14 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
     }
 
     private boolean isSame(StoredParameter value, String stored, @Nullable Object argument) {
-        String digest = hasNames(stored) ? value.findIn(stored, DIGEST_MARK).orElse(null) : null;
-        if (digest != null) {
-            return digest.equals(value.digest(argument, digest.substring(1, Math.max(1, digest.indexOf('.') + 1))));
+        Optional<Boolean> byHashes = hasNames(stored) ? value.compareHashes(stored, argument) : Optional.empty();
+        if (byHashes.isPresent()) {
+            return byHashes.get();
         }
         JsonCodec codec = value.codec();
-        return value.onlyCompared()
-                ? codec.digest(codec.read(jsonOf(value, stored)), ".").equals(codec.digest(argument, "."))
-                : codec.isSame(jsonOf(value, stored), codec.write(argument));
+        Optional<String> json =
+                value.onlyCompared() ? codec.writeIfComparable(argument) : Optional.of(codec.write(argument));
+        return json.isPresent() && codec.isSame(jsonOf(value, stored), json.get());
     }
 
     /**
@@ -131,7 +154,12 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
         if (!byName && !hasNames(stored)) {
             return stored;
         }
-        boolean mayBeNew = hasNames(stored) && value.codec().type().hasRawClass(Optional.class) && !value.isIn(stored);
+        if (hasNames(stored) && value.findIn(stored, DIGEST_MARK).isPresent()) {
+            throw new IllegalStateException(value.codec().description() + " is missing from the record of another"
+                    + " release, whose compensation did not take it, so only its hash was stored. Restore that"
+                    + " release's parameters until its sagas have ended.");
+        }
+        boolean mayBeNew = hasNames(stored) && value.codec().type().hasRawClass(Optional.class);
         return value.findIn(stored, "")
                 .or(() -> mayBeNew ? Optional.of("null") : Optional.empty())
                 .orElseThrow(() -> new IllegalStateException(value.codec().description() + " is missing from the"

@@ -1,10 +1,12 @@
 package io.assent.participant.internal.value;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.io.StringWriter;
 import java.lang.reflect.Modifier;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 import tools.jackson.core.JsonGenerator;
@@ -34,6 +36,17 @@ final class CanonicalMapper {
                     .addSerializer(new SortedElements())
                     .setSerializerModifier(new OnlyFields()))
             .build();
+
+    /**
+     * Writes each element of a set without regard to the object IDs that are already assigned, as release 0.0.9 did. If the
+     * elements refer back to their owner, that repeats the whole value for each.
+     */
+    static final ObjectWriter SEPARATE_ELEMENTS = INSTANCE.writer().withAttribute(Attribute.SEPARATE_ELEMENTS, true);
+
+    private enum Attribute {
+        SEPARATE_ELEMENTS,
+        INSIDE_SET
+    }
 
     private CanonicalMapper() {}
 
@@ -67,19 +80,36 @@ final class CanonicalMapper {
 
         @Override
         public void serialize(Set<?> set, JsonGenerator output, SerializationContext context) {
-            // Each element is written from scratch, so a cycle through nested sets would never reach the depth limit.
-            ObjectWriter elements = INSTANCE.writer().withAttribute(SortedElements.class, true);
-            boolean sortable = context.getAttribute(SortedElements.class) == null
+            // Each element has a generator of its own, so a cycle through nested sets would never reach the depth
+            // limit.
+            boolean sortable = context.getAttribute(Attribute.INSIDE_SET) == null
                     || set.stream()
                             .allMatch(element -> element == null || BeanUtils.isSimpleValueType(element.getClass()));
             context.writeValue(
                     output,
                     sortable
                             ? set.stream()
-                                    .map(elements::writeValueAsString)
+                                    .map(element -> textOf(element, context))
                                     .sorted()
                                     .toList()
                             : set.toArray());
+        }
+
+        private static String textOf(@Nullable Object element, SerializationContext context) {
+            if (context.getAttribute(Attribute.SEPARATE_ELEMENTS) != null) {
+                return SEPARATE_ELEMENTS
+                        .withAttribute(Attribute.INSIDE_SET, true)
+                        .writeValueAsString(element);
+            }
+            Object outer = context.getAttribute(Attribute.INSIDE_SET);
+            context.setAttribute(Attribute.INSIDE_SET, true);
+            StringWriter text = new StringWriter();
+            try (JsonGenerator separate = context.createGenerator(text)) {
+                context.writeValue(separate, element);
+            } finally {
+                context.setAttribute(Attribute.INSIDE_SET, outer);
+            }
+            return text.toString();
         }
     }
 }

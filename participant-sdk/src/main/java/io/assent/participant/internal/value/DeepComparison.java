@@ -2,7 +2,9 @@ package io.assent.participant.internal.value;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.beans.PropertyDescriptor;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -21,6 +23,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,10 +43,21 @@ public final class DeepComparison {
     private final IdentityHashMap<Object, Object> assumedEqual = new IdentityHashMap<>();
 
     private final BiPredicate<Object, Object> tolerated;
+    private final Predicate<Field> ignored;
 
     /** Creates a comparison that also accepts the pairs of a value and its copy that the predicate selects. */
     public DeepComparison(BiPredicate<Object, Object> tolerated) {
+        this(tolerated, field -> false);
+    }
+
+    private DeepComparison(BiPredicate<Object, Object> tolerated, Predicate<Field> ignored) {
         this.tolerated = tolerated;
+        this.ignored = ignored;
+    }
+
+    /** Creates a comparison that also ignores the properties that are declared as write-only. */
+    static DeepComparison withoutWriteOnly(BiPredicate<Object, Object> tolerated) {
+        return new DeepComparison(tolerated, DeepComparison::isWriteOnly);
     }
 
     /** Describes the first difference, without the values themselves. */
@@ -143,13 +157,8 @@ public final class DeepComparison {
     }
 
     private Optional<String> compareFields(String path, Object value, Object copy) {
-        List<Field> fields = new ArrayList<>();
-        ReflectionUtils.doWithFields(
-                copy.getClass(),
-                fields::add,
-                field -> field.getDeclaringClass().isInstance(value) && isState(field, copy.getClass()));
-        fields.forEach(ReflectionUtils::makeAccessible);
-        return first(fields.stream()
+        return first(stateOf(copy.getClass()).stream()
+                .filter(field -> field.getDeclaringClass().isInstance(value) && !ignored.test(field))
                 .map(field -> compare(
                         path + "." + field.getName(),
                         ReflectionUtils.getField(field, value),
@@ -157,7 +166,28 @@ public final class DeepComparison {
                         field.getType())));
     }
 
-    private boolean isState(Field field, Class<?> type) {
+    /** Returns the fields that hold a value of this class, made accessible. */
+    static List<Field> stateOf(Class<?> type) {
+        List<Field> fields = new ArrayList<>();
+        ReflectionUtils.doWithFields(type, fields::add, field -> isState(field, type));
+        fields.forEach(ReflectionUtils::makeAccessible);
+        return fields;
+    }
+
+    private static boolean isWriteOnly(Field field) {
+        PropertyDescriptor property = BeanUtils.getPropertyDescriptor(field.getDeclaringClass(), field.getName());
+        return isWriteOnlyMember(field)
+                || (property != null
+                        && (isWriteOnlyMember(property.getReadMethod())
+                                || isWriteOnlyMember(property.getWriteMethod())));
+    }
+
+    private static boolean isWriteOnlyMember(@Nullable AnnotatedElement member) {
+        JsonProperty declared = member == null ? null : AnnotationUtils.findAnnotation(member, JsonProperty.class);
+        return declared != null && declared.access() == JsonProperty.Access.WRITE_ONLY;
+    }
+
+    private static boolean isState(Field field, Class<?> type) {
         if (!isOpen(field.getDeclaringClass())
                 || field.isSynthetic()
                 || Modifier.isStatic(field.getModifiers())
@@ -173,7 +203,7 @@ public final class DeepComparison {
     }
 
     /** The JDK's classes count as closed even if the JVM opens them, because their fields hold caches. */
-    private static boolean isOpen(Class<?> type) {
+    static boolean isOpen(Class<?> type) {
         return !type.getName().startsWith("java.")
                 && type.getModule().isOpen(type.getPackageName(), DeepComparison.class.getModule());
     }

@@ -1,14 +1,12 @@
 package io.assent.participant.internal.value;
 
-import io.assent.protocol.api.Sha256;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiPredicate;
+import java.util.function.Supplier;
 import java.util.stream.BaseStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.InputStreamSource;
@@ -17,7 +15,6 @@ import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
-import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.exc.InvalidDefinitionException;
@@ -62,7 +59,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
      * @throws IllegalArgumentException if the value cannot be stored
      */
     public String write(@Nullable Object value) {
-        return write(value, (one, other) -> false);
+        return write(value, () -> new DeepComparison((one, other) -> false));
     }
 
     /** Returns as much of the value as JSON can hold. This is for values that the application has not chosen. */
@@ -70,23 +67,27 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         try {
             return write(value);
         } catch (IllegalArgumentException e) {
-            return write(value, (one, other) -> true);
+            return write(value, () -> new DeepComparison((one, other) -> true));
         }
     }
 
-    private String write(@Nullable Object value, BiPredicate<Object, Object> tolerated) {
+    /** Tries the ordinary form, and then those that the ordinary mapper can read as well. */
+    private String write(@Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
-            return writeWith(json, value, tolerated);
+            return writeWith(json, value, comparison);
         } catch (IllegalArgumentException rejection) {
-            try {
-                return writeWith(ExactTimeMapper.INSTANCE, value, tolerated);
-            } catch (IllegalArgumentException unused) {
-                throw rejection;
+            for (JsonMapper writer : List.of(ExactTimeMapper.INSTANCE, ReadOnlyMappers.OMITTING_WRITER)) {
+                try {
+                    return writeWith(writer, value, comparison);
+                } catch (IllegalArgumentException e) {
+                    rejection.addSuppressed(e);
+                }
             }
+            throw rejection;
         }
     }
 
-    private String writeWith(JsonMapper writer, @Nullable Object value, BiPredicate<Object, Object> tolerated) {
+    private String writeWith(JsonMapper writer, @Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
             String text = writer.writerFor(type).writeValueAsString(value);
             if (text.length() > MAX_LENGTH) {
@@ -98,7 +99,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
             Object copy = json.readerFor(type).withHandler(properties).readValue(text);
             // This comes first, because it lets the copy's getters initialize the same lazy fields as the value's.
             List<String> lost = findLost(properties, text, copy);
-            Optional<String> difference = new DeepComparison(tolerated).findDifference(value, copy, type.getRawClass());
+            Optional<String> difference = comparison.get().findDifference(value, copy, type.getRawClass());
             if (difference.isPresent() || !lost.isEmpty()) {
                 throw new IllegalArgumentException(description + " loses data in JSON: "
                         + difference.orElse("the properties " + lost + " would not be read back")
@@ -108,7 +109,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
             return text;
         } catch (JacksonException e) {
             if (needsFallback(e)) {
-                String text = fallback().write(value, tolerated);
+                String text = fallback().write(value, comparison);
                 Object unused =
                         read(text); // A reader tries the ordinary mapper first, which must not fail in another way.
                 return text;
@@ -125,48 +126,26 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
      * declared type may change its class.
      */
     public Optional<String> writeIfRestorable(@Nullable Object value) {
+        return writeIfRestorable(value, () -> new DeepComparison(JsonCodec::isSameNumber));
+    }
+
+    /** Does the same for a value that is only compared with another, and so may lack its write-only properties. */
+    public Optional<String> writeIfComparable(@Nullable Object value) {
+        return writeIfRestorable(value, () -> DeepComparison.withoutWriteOnly(JsonCodec::isSameNumber));
+    }
+
+    private Optional<String> writeIfRestorable(@Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
             return isReadableOnce(value) || ReadOnceMapper.findsPartOf(value)
                     ? Optional.empty()
-                    : Optional.of(write(value, JsonCodec::isSameNumber));
+                    : Optional.of(write(value, comparison));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }
 
-    /**
-     * Returns a hash of the value's JSON, which is the same for all values that have none.
-     *
-     * @param salt empty for the hash that earlier releases stored
-     */
-    public String digest(@Nullable Object value, String salt) {
-        String text = salt.isEmpty() ? textOf(value, ReadOnceMapper.INSTANCE.writer()) : canonicalText(value);
-        return HexFormat.of().formatHex(Sha256.of(salt + text));
-    }
-
-    /**
-     * Returns the JSON for the declared type, which names a subtype, and then that for the actual class, which has the
-     * subtype's properties. Usually, both are the same. Stored hashes depend on that repetition.
-     */
-    private String canonicalText(@Nullable Object value) {
-        String declared = textOf(value, CanonicalMapper.INSTANCE.writerFor(type));
-        boolean same = value != null
-                && type.hasRawClass(value.getClass())
-                && !type.hasGenericTypes()
-                && !type.hasContentType();
-        return declared + (same ? declared : textOf(value, CanonicalMapper.INSTANCE.writer()));
-    }
-
-    private String textOf(@Nullable Object value, ObjectWriter writer) {
-        try {
-            return isReadableOnce(value) ? "" : writer.writeValueAsString(value);
-        } catch (JacksonException e) {
-            return "";
-        }
-    }
-
-    /** Writing such a value would take its content away from the application. */
-    private boolean isReadableOnce(@Nullable Object value) {
+    /** Returns whether writing the value would take its content away from the application. */
+    boolean isReadableOnce(@Nullable Object value) {
         return value instanceof Iterator
                 || value instanceof BaseStream
                 || value instanceof InputStreamSource
@@ -194,6 +173,10 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
             }
             return value;
         } catch (JacksonException e) {
+            Optional<Object> derived = ReadOnlyMappers.readAndDerive(text, type);
+            if (derived.isPresent()) {
+                return derived.get();
+            }
             if (needsFallback(e)) {
                 return fallback().read(text);
             }

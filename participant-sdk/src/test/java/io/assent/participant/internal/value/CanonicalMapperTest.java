@@ -48,7 +48,8 @@ class CanonicalMapperTest {
     }
 
     private static String hash(Object value) {
-        return new JsonCodec(JSON, JSON.constructType(value.getClass()), "The argument").digest(value, "salt");
+        return new ValueHashes(new JsonCodec(JSON, JSON.constructType(value.getClass()), "The argument"), "salt")
+                .digest(value);
     }
 
     @Test
@@ -97,7 +98,7 @@ class CanonicalMapperTest {
     void subtypeAndItsPropertiesMatter() {
         JsonCodec codec = new JsonCodec(JSON, JSON.constructType(Payment.class), "The argument");
 
-        assertThat(Stream.of(new Card(1), new Card(2), new Cash(1)).map(payment -> codec.digest(payment, "salt")))
+        assertThat(Stream.of(new Card(1), new Card(2), new Cash(1)).map(new ValueHashes(codec, "salt")::digest))
                 .doesNotHaveDuplicates();
     }
 
@@ -141,7 +142,7 @@ class CanonicalMapperTest {
     void hashWithoutASaltIsThatOfEarlierReleases() {
         JsonCodec codec = new JsonCodec(JSON, JSON.constructType(Map.class), "The argument");
 
-        assertThat(codec.digest(Map.of("day", DayOfWeek.MONDAY), ""))
+        assertThat(new ValueHashes(codec, "").earlierDigest(Map.of("day", DayOfWeek.MONDAY)))
                 .isEqualTo("34fbae8ceb0385edb88d32e4099faab50b1c369dc6f8be5ec121dc5d3b57b8e3");
     }
 }

@@ -1,0 +1,100 @@
+package io.assent.participant.internal.value;
+
+import io.assent.protocol.api.Sha256;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Hashes what a {@link DeepComparison} compares, for a value that was read from JSON. It visits each object once. Stored
+ * hashes depend on its rules.
+ */
+final class FieldDigest {
+
+    private static final Set<String> DEFAULTS = Set.of("false", "0", "0.0");
+
+    private final JsonMapper json;
+
+    /** The digest of each visited object. While an object is being visited, its depth stands in, so that a cycle ends. */
+    private final Map<Object, String> digests = new IdentityHashMap<>();
+
+    private int depth;
+
+    private FieldDigest(JsonMapper json) {
+        this.json = json;
+    }
+
+    static String of(@Nullable Object value, JsonMapper json) {
+        return new FieldDigest(json).digest(value);
+    }
+
+    private String digest(@Nullable Object value) {
+        if (value == null) {
+            return "null";
+        }
+        String known = digests.putIfAbsent(value, "ancestor " + depth);
+        if (known != null) {
+            return known;
+        }
+        depth++;
+        String digest = HexFormat.of().formatHex(Sha256.of(describe(value)));
+        depth--;
+        digests.put(value, digest);
+        return digest;
+    }
+
+    private String describe(Object value) {
+        return switch (value) {
+            case Map<?, ?> map ->
+                "map"
+                        + sorted(map.entrySet().stream()
+                                .map(entry -> digest(entry.getKey()) + digest(entry.getValue()))
+                                .toList())
+                        + fieldsOf(value);
+            case Set<?> set -> "set" + sorted(digestsOf(set)) + fieldsOf(value);
+            case Collection<?> list -> "list" + digestsOf(list) + fieldsOf(value);
+            case Object[] array -> "list" + digestsOf(Arrays.asList(array));
+            case Optional<?> optional -> digest(optional.orElse(null));
+            case Enum<?> constant -> constant.getDeclaringClass().getSimpleName() + constant.name();
+            default ->
+                value.getClass().getSimpleName()
+                        + (hasFields(value) ? fieldsOf(value) : json.writeValueAsString(value));
+        };
+    }
+
+    private static boolean hasFields(Object value) {
+        return !(value instanceof JsonNode) && !value.getClass().isArray() && DeepComparison.isOpen(value.getClass());
+    }
+
+    private List<String> digestsOf(Collection<?> elements) {
+        return elements.stream().map(this::digest).toList();
+    }
+
+    /** Leaves out the fields that are null, zero or false, because another release may lack them. */
+    private List<String> fieldsOf(Object value) {
+        List<String> fields = new ArrayList<>();
+        for (Field field : DeepComparison.stateOf(value.getClass())) {
+            Object content = ReflectionUtils.getField(field, value);
+            boolean unset = content == null || (field.getType().isPrimitive() && DEFAULTS.contains(content.toString()));
+            if (!unset) {
+                fields.add(field.getName() + "=" + digest(content));
+            }
+        }
+        return sorted(fields);
+    }
+
+    private static List<String> sorted(List<String> parts) {
+        return parts.stream().sorted().toList();
+    }
+}

@@ -1,0 +1,76 @@
+package io.assent.participant.internal.value;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+
+/**
+ * Handles {@code READ_ONLY} properties that are derived from others. The ordinary mapper reads such a property back,
+ * because it may be a generated ID, and fails if the property has a form that cannot be read.
+ */
+final class ReadOnlyMappers {
+
+    /** Leaves these properties out. The value is stored that way only if its copy has derived them again. */
+    static final JsonMapper OMITTING_WRITER = ExactTimeMapper.INSTANCE
+            .rebuild()
+            .addModule(new SimpleModule("without-read-only").setSerializerModifier(new Omission()))
+            .build();
+
+    private static final JsonMapper SKIPPING_READER = JsonCodec.newMapper()
+            .rebuild()
+            .annotationIntrospector(new DeclaredAccess())
+            .build();
+
+    private ReadOnlyMappers() {}
+
+    /**
+     * Reads a text that contains these properties, as release 0.0.8 wrote it. Returns empty unless the value then has all
+     * the stored properties.
+     */
+    static Optional<Object> readAndDerive(String text, JavaType type) {
+        try {
+            Object value = SKIPPING_READER.readValue(text, type);
+            String rewritten = SKIPPING_READER.writerFor(type).writeValueAsString(value);
+            return SKIPPING_READER.readTree(rewritten).equals(SKIPPING_READER.readTree(text))
+                    ? Optional.ofNullable(value)
+                    : Optional.empty();
+        } catch (JacksonException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static final class Omission extends ValueSerializerModifier {
+
+        @Override
+        public List<BeanPropertyWriter> changeProperties(
+                SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
+            properties.removeIf(property -> {
+                JsonProperty declared = property.getAnnotation(JsonProperty.class);
+                return declared != null && declared.access() == JsonProperty.Access.READ_ONLY;
+            });
+            return properties;
+        }
+    }
+
+    private static final class DeclaredAccess extends LostProperties.Introspector {
+
+        private final JacksonAnnotationIntrospector annotations = new JacksonAnnotationIntrospector();
+
+        @Override
+        public JsonProperty.@Nullable Access findPropertyAccess(MapperConfig<?> config, Annotated element) {
+            return annotations.findPropertyAccess(config, element);
+        }
+    }
+}
