@@ -83,7 +83,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
             throw new StartupRefusedException(
                     "The directory " + backups + " contains the backups " + present + ", but the cluster needs "
                             + required + ".",
-                    "Put the backup of each group in that directory, and set assent.cluster.groups to the number of groups that the cluster had last.");
+                    "Put the backup of each group in that directory, and set assent.cluster.groups to the number that \"assent backup verify\" prints.");
         }
         if (topology.hosted().count() != topology.groups().size()) {
             throw new StartupRefusedException(
@@ -169,7 +169,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         } catch (IllegalArgumentException e) {
             throw new StartupRefusedException(
                     "The backups in " + backups + " do not fit together: " + e.getMessage() + ".",
-                    "Set assent.cluster.groups to the number of groups that the cluster had last, and use backups that"
+                    "Set assent.cluster.groups to the number that \"assent backup verify\" prints, and use backups that"
                             + " were all taken before or all taken after groups were added.",
                     e);
         }

@@ -29,7 +29,7 @@ record ParticipantPrerequisites(ApplicationContext context) implements BeanFacto
         if (context instanceof ReactiveWebApplicationContext) {
             throw new StartupRefusedException(
                     "A reactive web application cannot be a participant: its requests would commit outside the branch.",
-                    "Use spring-boot-starter-webmvc, or remove assent.participant.id.");
+                    "Use spring-boot-starter-webmvc.");
         }
         for (Library library : LIBRARIES) {
             if (!ClassUtils.isPresent(library.type(), beans.getBeanClassLoader())) {

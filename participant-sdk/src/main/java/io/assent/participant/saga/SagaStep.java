@@ -41,8 +41,9 @@ import java.lang.annotation.Target;
  * the step has run no statement yet.
  *
  * <p>A step runs at most once for each saga and {@linkplain #key key}. A repeated call returns the stored result, or
- * throws {@link IllegalStateException} if an argument differs. A call after the saga has ended throws {@link
- * SagaEndedException}.
+ * throws {@link IllegalStateException} if an argument differs. Without a key, only a retry of the request or the run that
+ * made the first call counts as repeated, and any other second call is rejected. A call after the saga has ended throws
+ * {@link SagaEndedException}.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
