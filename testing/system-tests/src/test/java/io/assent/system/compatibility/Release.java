@@ -35,7 +35,16 @@ public record Release(String commit) {
 
     /** Returns the releases, oldest first. */
     public static List<Release> all() {
-        return Stream.of("92eda31", "79a2395", "a4a63a82", "06db6ed1", "6bdd67f4", "ee24a783", "cb47c16f", "64c0d7bd")
+        return Stream.of(
+                        "92eda31",
+                        "79a2395",
+                        "a4a63a82",
+                        "06db6ed1",
+                        "6bdd67f4",
+                        "ee24a783",
+                        "cb47c16f",
+                        "64c0d7bd",
+                        "8b13b934")
                 .map(Release::new)
                 .toList();
     }
