@@ -12,6 +12,7 @@ from .._database.forks import is_inherited, record_process
 from .._database.statements import RawConnection, blocking_guard, writes_or_locks
 from .._scopes.context import current_scope
 from .._scopes.scope import Scope
+from .custom_loads import watch_loads
 from .orm_changes import watch_changes
 from .readers import record_statement, watch_readers
 
@@ -80,4 +81,5 @@ def add_listeners() -> None:
     for method in ("do_execute", "do_execute_no_params", "do_executemany"):
         event.listen(Engine, method, functools.partial(_guard_statement, method))
     watch_changes()
+    watch_loads()
     watch_readers()

@@ -1,14 +1,15 @@
 """A later call's session on the connection of a held branch."""
 
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 
 from sqlalchemy import Engine, exc
-from sqlalchemy.orm import Session
-from sqlalchemy.orm.attributes import instance_state, set_committed_value
+from sqlalchemy.orm import MANYTOONE, Session
+from sqlalchemy.orm.attributes import instance_state
 
 from .._database.interface import LocalTransaction
 from .._database.statements import isolation_fixed
 from .._errors import UsageError
+from .custom_loads import CustomLoad, custom_loads_of
 from .listeners import use_of
 from .raw_statements import raw_value
 from .session_takeover import has_connection, replace_connection
@@ -27,16 +28,31 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
 
     def _reload(self, session: Session) -> None:
         """Shows the earlier calls' writes in the objects that the session has loaded, and keeps pending changes."""
+        customized: dict[CustomLoad, list[tuple[object, str]]] = {}
         with session.no_autoflush:
-            for instance, keys in self._loaded:
-                # Expiring would not suffice, because an AsyncSession cannot load an attribute on access.
-                try:
-                    if keys:
-                        session.refresh(instance, keys)
-                except exc.InvalidRequestError:
-                    # An earlier call has deleted the row. `get` then finds nothing, and a change fails to flush.
-                    if not instance_state(instance).modified:
-                        session.expire(instance)
+            for instance, keys, loads in self._loaded:
+                if _refresh(session, instance, keys - loads.keys()):
+                    for key in keys & loads.keys():
+                        customized.setdefault(loads[key], []).append((instance, key))
+            for load, attributes in customized.items():
+                self._repeat(session, load, attributes)
+
+    def _repeat(self, session: Session, load: CustomLoad, attributes: list[tuple[object, str]]) -> None:
+        for instance, key in attributes:
+            session.expire(instance, [key])
+        load.repeat(session)
+        for instance, key in attributes:
+            state = instance_state(instance)
+            attribute = state.mapper.attrs[key]
+            if key in custom_loads_of(state):
+                getattr(instance, key)  # The query may only have set up a lazy loader.
+            elif getattr(attribute, "direction", None) is MANYTOONE:
+                _refresh(session, instance, {key})
+            else:
+                raise self._scope.misuse(
+                    f"The query that loaded {attribute} before the branch opened no longer returns its object, as "
+                    "when an earlier call of the transaction has changed its rows. Load it in the route."
+                )
 
     def _connect(self, session: Session) -> None:
         engine, held = default_bind(session), self._held_connection
@@ -44,8 +60,10 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
             raise UsageError(
                 "All calls of a transaction must use sessions of the same engine, because they share a connection."
             )
-        with session.no_autoflush:
-            self._loaded = [(instance, _reloadable(session, instance)) for instance in session.identity_map.values()]
+        self._loaded = [
+            (state.obj(), state.unmodified.intersection(state.dict), dict(custom_loads_of(state)))
+            for state in map(instance_state, session.identity_map.values())
+        ]
         options, settings = engine.get_execution_options(), []
         if has_connection(session, engine):
             # The application's dependency has used the session, for example to select a tenant.
@@ -62,21 +80,14 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
         use_of(held).settings = settings
 
 
-def _reloadable(session: Session, instance: object) -> set[str]:
-    """Returns the loaded, unchanged attributes, except those that a query has customized, as by filtering a collection.
-
-    SQLAlchemy keeps no record of that, but a refresh outside the branch changes such a value.
-    """
-    state = instance_state(instance)
-    keys, mapper = state.unmodified.intersection(state.dict), state.mapper
-    # Library internals: `strategy_key` reveals a query expression, whose value a refresh would drop.
-    expressions = [column.key for column in mapper.column_attrs if ("query_expression", True) in column.strategy_key]
-    for key in keys.intersection([*mapper.relationships.keys(), *expressions]):
-        value, members = state.dict[key], state.attrs[key].history.sum()
-        with suppress(exc.InvalidRequestError):  # The row has been deleted.
-            session.refresh(instance, [key])
-        fresh, is_collection = state.attrs[key].history.sum(), getattr(mapper.attrs[key], "uselist", False)
-        if ({*map(id, fresh)} != {*map(id, members)}) if is_collection else fresh != members:
-            set_committed_value(instance, key, members if is_collection else value)
-            keys.remove(key)
-    return keys
+def _refresh(session: Session, instance: object, keys: set[str]) -> bool:
+    """Returns whether the row exists. Expiring would not suffice, because an AsyncSession cannot load on access."""
+    try:
+        if keys:
+            session.refresh(instance, keys)
+        return True
+    except exc.InvalidRequestError:
+        # An earlier call has deleted the row. `get` then finds nothing, and a change fails to flush.
+        if not instance_state(instance).modified:
+            session.expire(instance)
+        return False
