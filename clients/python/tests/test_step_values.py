@@ -116,14 +116,14 @@ def test_tags_and_instance_of_release_0_0_6_are_read() -> None:
         "items": {"$dict": {"7": {"$uuid": "00000000-0000-0000-0000-000000000001"}}},
         "text": {"$dict": {"\"$decimal\"": "1"}}
     }}, "sessions": [], "instances": ["self"]}"""
-    arguments = StepCodec("open", Checkout.open, ()).read_for(Checkout.void, stored, "7", None)
+    arguments = StepCodec("open", Checkout.open, ()).read_for(Checkout.void, stored, "7", None, "salt")
     assert (type(arguments["self"]), arguments["order"]) == (Checkout, ORDER)
 
 
 def test_record_of_a_method_is_read_after_the_step_has_become_a_bound_method() -> None:
     stored = '{"values": {"amount": 3}, "sessions": [], "instances": ["self"]}'
     codec = StepCodec("charge", Wallet("EUR").charge, ())
-    assert codec.read_for(lambda amount: None, stored, "3", None) == {"amount": 3}
+    assert codec.read_for(lambda amount: None, stored, "3", None, "salt") == {"amount": 3}
 
 
 def register(name: str, password: Any) -> str:
@@ -149,19 +149,31 @@ HASHED = """{"values": {"name": "ann"}, "sessions": [],
     "hashes": {"password": "8c7d4bd1a21209f55e00bd9fb0a334fe0bba841ccf3e5fd5635bf71623836ee7"}}"""
 
 
-@pytest.mark.parametrize("stored", [READABLE, HASHED], ids=["release 0.0.8", "hashed"])
+@pytest.mark.parametrize("stored", [READABLE, HASHED], ids=["release 0.0.8", "release 0.0.9"])
 def test_record_is_compared_and_compensated_with_or_without_hashes(stored: str) -> None:
     codec = StepCodec("register", register, ())
     assert codec.matches({"name": "ann", "password": {"word": "a", "pin": 1.0}}, stored, "salt")
     assert not codec.matches({"name": "ann", "password": {"word": "b", "pin": 1}}, stored, "salt")
-    assert codec.read_for(lambda name: None, stored, "null", None) == {"name": "ann"}
+    assert codec.read_for(lambda name: None, stored, "null", None, "salt") == {"name": "ann"}
 
 
-def test_later_compensation_needs_a_default_for_a_hashed_argument() -> None:
+@pytest.mark.parametrize("compensation", [lambda password: None, lambda password=None: None])
+def test_record_is_unreadable_for_a_later_compensation_that_takes_a_hashed_argument(compensation: Any) -> None:
+    with pytest.raises(UsageError, match="only a hash of `password`"):
+        StepCodec("register", register, ()).read_for(compensation, HASHED, "null", None, "salt")
+
+
+def test_later_compensation_runs_if_its_default_equals_the_hashed_argument() -> None:
+    default = {"word": "a", "pin": 1}
     codec = StepCodec("register", register, ())
-    assert codec.read_for(lambda name, password=None: None, HASHED, "null", None) == {"name": "ann"}
-    with pytest.raises(UsageError, match="but not `password`"):
-        codec.read_for(lambda name, password: None, HASHED, "null", None)
+    assert codec.read_for(lambda name, password=default: None, HASHED, "null", None, "salt") == {"name": "ann"}
+
+
+@pytest.mark.parametrize("stored", [READABLE, HASHED], ids=["release 0.0.8", "release 0.0.9"])
+def test_default_does_not_hide_a_renamed_argument(stored: str) -> None:
+    codec = StepCodec("register", lambda name, phrase=None: None, ())
+    with pytest.raises(UsageError, match="but not `phrase`"):
+        codec.read_for(lambda phrase=None: None, stored, "null", None, "salt")
 
 
 class Charge(BaseModel):

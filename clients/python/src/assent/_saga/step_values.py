@@ -46,9 +46,15 @@ class StepCodec:
         stored = json.loads(record)
         return bool(stored == json.loads(self.write_arguments(arguments, stored["values"], salt)))
 
-    def read_for(self, compensation: Callable[..., Any], arguments: str, result: str, db: object) -> dict[str, Any]:
+    def read_for(
+        self, compensation: Callable[..., Any], arguments: str, result: str, db: object, salt: str
+    ) -> dict[str, Any]:
         """Returns the values that the compensation declares, or raises an error if this release cannot read them."""
         stored, wanted = json.loads(arguments), inspect.signature(compensation).parameters
+        hashes = stored.get("hashes", {})
+        for name in sorted(hashes.keys() & wanted.keys()):
+            if not self._is_default(wanted[name], hashes[name], salt):
+                raise self._unreadable(f"it has only a hash of `{name}`, which the compensation did not take then")
         values = {
             # A compensation can keep a parameter that its step no longer has.
             name: self._read(name, value, self._function if name in self._parameters else compensation)
@@ -58,14 +64,21 @@ class StepCodec:
         if owner := self._declaring_class():
             values |= {name: owner() for name in stored.get("instances", ()) if name in self._parameters}
         values |= dict.fromkeys(stored["sessions"], db)
-        if "result" in wanted and "result" not in values:
+        if "result" in wanted and "result" not in values | hashes:
             values["result"] = self.read_result(result)
-        unknown = sorted(stored["values"].keys() - self._parameters.keys() - wanted.keys())
-        for name, parameter in wanted.items():
+        unknown = (stored["values"] | hashes).keys() - self._parameters.keys() - wanted.keys()
+        for name in sorted(wanted.keys() - values.keys() - hashes.keys()):
             # A default stands for a new parameter, but must not hide a renamed one.
-            if name not in values and (parameter.default is parameter.empty or (unknown and name in self._parameters)):
-                raise self._unreadable(f"it has the arguments {sorted(stored['values'])}, but not `{name}`")
+            if wanted[name].default is inspect.Parameter.empty or (unknown and name in self._parameters):
+                raise self._unreadable(f"it has the arguments {sorted(stored['values'] | hashes)}, but not `{name}`")
         return values
+
+    def _is_default(self, parameter: inspect.Parameter, hashed: str, salt: str) -> bool:
+        """Returns whether the step ran with the value that the parameter has by default."""
+        with suppress(UsageError):
+            if parameter.default is not parameter.empty:
+                return _hash(self._dump(parameter.name, parameter.default), salt) == hashed
+        return False
 
     def write_result(self, result: object) -> str:
         return self._write(self._dump(RESULT, result))

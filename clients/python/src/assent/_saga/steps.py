@@ -309,7 +309,9 @@ class Step:
                 if not self._compensation:
                     raise UsageError(f"{self._subject} has no compensation. Deploy it again.")
                 with self.client.working(scope, branch):
-                    values = self._codec.read_for(self._compensation, stored.arguments, stored.result, branch.db)
+                    values = self._codec.read_for(
+                        self._compensation, stored.arguments, stored.result, branch.db, stored.id
+                    )
                     await self._invoke(self._compensation, values)
 
     async def _invoke(self, function: Callable[..., Any], values: dict[str, Any]) -> Any:
