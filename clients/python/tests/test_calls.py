@@ -1,6 +1,7 @@
 """Calls through both HTTP libraries, and responses that a cache or gateway has replayed, copied or cut."""
 
 import copy
+import gzip
 import pickle
 import socket
 from collections.abc import Callable, Iterator
@@ -43,6 +44,11 @@ def gateway() -> Iterator[str]:
     @app.route("/<int:status>", methods=["GET", "POST"])
     def with_status(status: int) -> Any:
         return "", status, dict(flask.request.args)
+
+    @app.post("/problem/<int:status>")
+    def problem(status: int) -> Any:
+        headers = {"Content-Type": "application/problem+json", "Content-Encoding": "gzip", "Set-Cookie": "seen=1"}
+        return gzip.compress(flask.request.data), status, headers
 
     @app.post("/cut")
     def cut() -> str:
@@ -135,6 +141,22 @@ def test_cut_response_to_a_write_fails_even_if_it_is_caught(gateway: str, client
         failure = pytest.raises((TransactionAbortedError, SagaCancelledError), match="complete response")
         with failure, block, suppress(httpx.HTTPError, requests.RequestException):
             client().post(f"{gateway}/cut")
+
+
+@pytest.mark.parametrize("client", ["requests"], indirect=True)
+@pytest.mark.parametrize("status", [409, 422])
+def test_streamed_problem_is_left_for_the_application(gateway: str, client: Http, status: int) -> None:
+    url, problem = f"{gateway}/problem/{status}", {"detail": "Sold out"}
+    with CALLER.transaction(), optional():
+        assert gzip.decompress(client().post(url, json=problem, stream=True).raw.read()) == b'{"detail": "Sold out"}'
+        assert client().post(url, json=problem, stream=True).json() == problem
+    assert client().cookies["seen"] == "1"
+
+
+@pytest.mark.parametrize("client", ["requests"], indirect=True)
+def test_streamed_call_that_has_missed_its_branch_aborts(gateway: str, client: Http) -> None:
+    with pytest.raises(TransactionAbortedError, match="did not reach its branch"), CALLER.transaction(), optional():
+        client().post(f"{gateway}/problem/409", json={"type": "urn:assent:problem:branch-lost"}, stream=True)
 
 
 def test_copied_request_headers_are_removed(gateway: str, client: Http) -> None:

@@ -8,8 +8,10 @@ from weakref import WeakValueDictionary
 import httpx
 from requests import PreparedRequest, Response
 from requests.adapters import HTTPAdapter
+from requests.exceptions import ChunkedEncodingError
 from requests.structures import CaseInsensitiveDict
 from urllib3 import HTTPResponse, Retry, Timeout
+from urllib3.exceptions import HTTPError
 
 from ._client import Assent, AsyncAssent, current_propagation
 from ._http.propagation import Propagation, is_problem, read_problem
@@ -72,7 +74,10 @@ class AssentAdapter(HTTPAdapter):
                 else:
                     response = stubbed
                 result = httpx.Response(response.status_code, headers=httpx.Headers(dict(response.headers), "latin-1"))
-                if is_problem(result, call.method):
+                if stream and is_problem(result, call.method):
+                    if response.status_code == 409:  # Any other problem would only add to a message.
+                        read_problem(result, _peek(response, call.method))
+                elif is_problem(result, call.method):
                     result.headers.pop("Content-Encoding", None)  # requests has decoded the content.
                     read_problem(result, response.content)
                 attempt = propagation.resend(attempt, result) if isinstance(request.body, str | bytes | None) else None
@@ -97,6 +102,28 @@ def _timeouts(timeout: Any) -> dict[str, float | None]:
         timeout = Timeout.resolve_default_timeout(timeout.connect_timeout), timeout.read_timeout
     connect, read = timeout if isinstance(timeout, tuple) else (timeout, timeout)
     return {"connect": connect, "read": read}
+
+
+def _peek(response: Response, method: str) -> bytes:
+    """Returns the encoded body, and lets the application read it again from `raw`."""
+    raw = response.raw
+    try:
+        body: bytes = raw.read(decode_content=False)
+    except HTTPError as error:
+        raise ChunkedEncodingError(error) from error
+    response.raw = HTTPResponse(
+        io.BytesIO(body),
+        raw.headers,
+        raw.status,
+        raw.version,
+        reason=raw.reason,
+        preload_content=False,
+        decode_content=False,
+        # Library internals: a session takes its cookies from `_original_response`.
+        original_response=raw._original_response,
+        request_method=method,
+    )
+    return body
 
 
 def _watch_body(response: Response, propagation: Propagation, call: httpx.Request) -> None:
