@@ -19,16 +19,24 @@ const COM_QUIT = "0100000001";
 const gamma = await Site.open("GAMMA");
 after(() => gamma.close());
 
-/** Relays connections to MariaDB. It drops all that a client sends from the text `silenceAt` on. */
-async function relay(t: TestContext, silenceAt?: string) {
+/**
+ * Relays connections to MariaDB. It drops all that a client sends from the text `silenceAt` on. With `failsOver`,
+ * all connections after the first appear to reach a server with another port.
+ */
+async function relay(t: TestContext, silenceAt?: string, failsOver = false) {
     const url = new URL(gamma.url);
     const target = { host: url.hostname, port: Number(url.port) };
     const lastBytes = signal<string>();
+    const traffic: Buffer[] = [];
+    let connections = 0;
     const server = createServer((client) => {
+        const moved = failsOver && connections++ > 0;
         const database = connect(target).on("error", ignore);
         let sent = Buffer.alloc(0);
         database.pipe(client).on("error", ignore);
         client.on("data", (data: Buffer) => {
+            if (moved && data.includes("@@port")) data.write("'port'", data.indexOf("@@port"));
+            traffic.push(data);
             sent = Buffer.concat([sent, data]);
             if (!silenceAt || !sent.includes(silenceAt)) database.write(data);
         });
@@ -40,7 +48,7 @@ async function relay(t: TestContext, silenceAt?: string) {
     await once(server, "listening");
     t.after(() => void server.close());
     url.port = String((server.address() as AddressInfo).port);
-    return { url: url.href, lastBytesOfFirstConnection: lastBytes.promise };
+    return { url: url.href, lastBytesOfFirstConnection: lastBytes.promise, traffic };
 }
 
 function connectionContract<Db>(
@@ -56,6 +64,22 @@ function connectionContract<Db>(
         assert.equal(await lastBytesOfFirstConnection, COM_QUIT);
         await gamma.assertPresent(await commit());
     });
+
+    for (const failsOver of [false, true])
+        it(`${name} ${failsOver ? "sends no KILL to another server" : "kills a blocked query"}`, async (t) => {
+            const [{ url, traffic }, blocker] = [await relay(t, undefined, failsOver), await gamma.lock(t)];
+            const assent = gamma.assent(open(url, t));
+            const failed = signal<unknown>();
+            const work = async ({ db }: { db: Db }) => {
+                raw(db, insert(blocker.id)).then(ignore, failed.resolve);
+                await blocker.hasWaiter();
+                throw new Error("Withdrawn");
+            };
+            await assert.rejects(assent.transaction({ timeout: "1h" }, work), /Withdrawn/);
+            assert.ok(await failed.promise);
+            await assent.transaction(ignore);
+            assert.equal(traffic.filter((data) => data.includes("KILL ")).length, failsOver ? 0 : 1);
+        });
 
     it(`${name} closes a connection that no longer responds, and aborts`, async (t) => {
         const { url } = await relay(t, "XA PREPARE");

@@ -116,8 +116,9 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
                     "The Prisma client had already connected. Call prisma(client) before its first query.",
                 );
             const connection = await adapter.underlyingDriver()[driver === "pg" ? "connect" : "getConnection"]();
-            const quit = () => pooled.get(connection.info)?.forceEnd?.(null, ignore, ignore);
-            return { ...borrowedConnection(internals, connection, handover), quit };
+            const physical = pooled.get(connection.info);
+            const quit = () => physical?.forceEnd?.(null, ignore, ignore);
+            return { ...borrowedConnection(internals, connection, handover), physical, quit };
         },
     };
 }

@@ -43,6 +43,8 @@ export interface Database<Db> {
 export interface BorrowedConnection<Db> {
     /** The driver's connection. */
     readonly connection: object;
+    /** The pool's own connection, if `connection` is a wrapper for one loan. */
+    readonly physical?: object | undefined;
     /** Builds the library's transaction object on the guarded view of the connection, once for each call. */
     open(guarded: object, misuse: (message: string) => Error, requireIsolation: RequireIsolation): Db | Promise<Db>;
     /** Registers a listener for a timeout after which the library leaves its query running, or tries to cancel it. */

@@ -4,7 +4,7 @@ import { BranchRejectedError, messageOf, UsageError, warn } from "../api/errors.
 import { detached } from "../support/context.js";
 import type { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
-import { stopStatement } from "./stop-statement.js";
+import { cancelStatement, killSession, SERVER_IDENTITY, sever } from "./stop-statement.js";
 
 const BORROW_TIMEOUT = 5000;
 const EXHAUSTED =
@@ -32,6 +32,9 @@ const TRANSITIONS: Record<ConnectionState, ConnectionState[]> = {
     broken: ["broken", "released"],
     released: [],
 };
+
+/** The identity of the server of each MySQL or MariaDB connection. */
+const servers = new WeakMap<object, string>();
 
 /** A borrowed connection on which the client runs its own statements. It hides the differences between drivers. */
 export class Connection<Db> {
@@ -90,6 +93,18 @@ export class Connection<Db> {
         return this.state.is("released");
     }
 
+    /** Lets `release` stop a running statement on MySQL and MariaDB. It sends one query in a connection's life. */
+    async identifyServer(): Promise<void> {
+        if (this.driver === "pg" || servers.has(this.physical)) return;
+        // A proxy that rejects the query only prevents the KILL.
+        const [identity] = await this.query(SERVER_IDENTITY).catch(() => []);
+        if (typeof identity === "string" || Buffer.isBuffer(identity)) servers.set(this.physical, String(identity));
+    }
+
+    private get physical(): object {
+        return this.borrowed.physical ?? this.raw;
+    }
+
     /** Runs SQL, and returns its first row. */
     async query(sql: string): Promise<unknown[]> {
         return (await this.rows(sql))?.[0] ?? [];
@@ -136,11 +151,10 @@ export class Connection<Db> {
         this.state.moveTo("released");
         close ||= broken;
         const busy = !broken && this.unanswered > 0;
-        // The driver mariadb does this by itself.
-        if (close && busy && !this.committing && this.driver !== "mariadb") await stopStatement(this.raw, this.driver);
+        if (close && busy && !this.committing) await this.stopStatement();
         if (!close) this.raw.off("error", this.listener);
         else if (this.driver === "pg") this.raw.end().catch(() => {});
-        else this.closeMySql({ idle: !broken && !busy });
+        else this.closeMySql(this.driver, { idle: !broken && !busy });
         try {
             await this.borrowed.release(close);
         } catch (error) {
@@ -148,13 +162,21 @@ export class Connection<Db> {
         }
     }
 
+    private async stopStatement(): Promise<void> {
+        if (this.driver === "pg") return cancelStatement(this.raw);
+        const server = servers.get(this.physical);
+        if (server) await killSession(this.physical, this.driver, server);
+    }
+
     /** Sends COM_QUIT on an idle connection, so that the server logs no warning. It never waits for the server. */
-    private closeMySql({ idle }: { idle: boolean }): void {
+    private closeMySql(driver: "mysql2" | "mariadb", { idle }: { idle: boolean }): void {
         if (idle) {
             // Library internals: _realEnd closes a pooled mysql2 connection cleanly.
-            if (this.driver === "mariadb") this.borrowed.quit?.();
+            if (driver === "mariadb") this.borrowed.quit?.();
             else if (this.raw._realEnd) this.raw._realEnd();
             else void this.raw.end();
+        } else {
+            sever(this.physical, driver);
         }
         this.raw.destroy();
     }

@@ -66,6 +66,7 @@ export class LocalBranch<Db> {
         );
         const branch = new LocalBranch(participant, scope, connection, level);
         try {
+            await scope.inTime(connection.identifyServer());
             await scope.inTime(branch.begin(level));
             return branch;
         } catch (error) {
