@@ -4,11 +4,12 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { request as send, type ServerResponse } from "node:http";
+import { text } from "node:stream/consumers";
 import { after, describe, it, type TestContext } from "node:test";
 import { Assent } from "@assent/client";
 import { branch, controller } from "@assent/client/express";
 import { postgres } from "@assent/client/pg";
-import express, { type RequestHandler } from "express";
+import express, { type ErrorRequestHandler, type RequestHandler } from "express";
 import pg from "pg";
 import { frameworks, start } from "./applications.mjs";
 import { coordinator, eventually, ignore, insert, POST, serve, signal, Site } from "./support.mjs";
@@ -124,5 +125,52 @@ describe("A controller whose client has gone", SLOW, () => {
         const { id } = await run(t, "plain", (work) => work().then(() => ended.resolve()));
         await ended.promise;
         await site.assertPresent(id);
+    });
+});
+
+describe("A controller that responds from a callback after its branch has failed", SLOW, () => {
+    const pool = new pg.Pool({ connectionString: site.url });
+    const assent = site.assent(postgres(pool));
+    after(() => pool.end());
+
+    /** Sends a call whose handler waits. Returns once the error handler has responded in its place. */
+    async function interrupt(t: TestContext, cause: "disconnect" | "deadline") {
+        const [started, reported] = [signal(), signal<express.Response>()];
+        // eslint-disable-next-line @typescript-eslint/no-unused-vars
+        const report: ErrorRequestHandler = (_, __, response, ___) =>
+            reported.resolve(response.status(500).json("failed"));
+        const route = branch(
+            assent,
+            controller(() => started.resolve()),
+        );
+        const { url, close } = await serve(express().use(route, report));
+        t.after(close);
+        const id = await initiator.transaction((tx) => tx.id);
+        const headers = { "assent-transaction": id, "assent-timeout": cause === "deadline" ? "PT3S" : "PT1H" };
+        const request = send(url, { ...POST, headers })
+            .on("error", ignore)
+            .end();
+        const body = new Promise((resolve) => request.on("response", (response) => resolve(text(response))));
+        await started.promise;
+        if (cause === "disconnect") request.destroy();
+        return { response: await reported.promise, body };
+    }
+
+    function respondInEveryWay(response: express.Response): void {
+        response.cookie("receipt", "1").json({ receipt: 1 });
+        response.redirect("/receipts/1");
+        response.writeHead(200).write("late");
+        response.end("late");
+    }
+
+    it("throws nothing if its caller has gone", async (t) => {
+        const { response } = await interrupt(t, "disconnect");
+        assert.doesNotThrow(() => respondInEveryWay(response));
+    });
+
+    it("throws nothing after the deadline, and leaves the error response intact", async (t) => {
+        const { response, body } = await interrupt(t, "deadline");
+        assert.doesNotThrow(() => respondInEveryWay(response));
+        assert.equal(await body, '"failed"');
     });
 });

@@ -58,3 +58,21 @@ export function forceProblem(response: ServerResponse, error: unknown): void {
                 ),
     );
 }
+
+/**
+ * Discards the second of two responses, for a handler that is still running when its failure is reported. It cannot
+ * know that the error handler responds too, and an exception in its callback would end the process.
+ */
+export function discardSecondResponse(response: ServerResponse): void {
+    // Library internals: these methods throw once the headers are sent.
+    for (const name of ["setHeader", "setHeaders", "appendHeader", "removeHeader", "writeHead"])
+        replace(
+            response,
+            name,
+            (original) =>
+                (...args) =>
+                    response.headersSent ? response : original.apply(response, args),
+        );
+    // A write after the end emits an error.
+    response.on("error", () => {});
+}

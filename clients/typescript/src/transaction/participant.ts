@@ -13,7 +13,13 @@ import type { CommitWatcher } from "../service/after-commit.js";
 import type { HeldBranch } from "../service/held-branch.js";
 import type { Service, Work } from "../service/service.js";
 import { BranchReport } from "./branch-report.js";
-import { allowSuccess, explainSecondCall, forbidSuccess, forceProblem } from "./failed-response.js";
+import {
+    allowSuccess,
+    discardSecondResponse,
+    explainSecondCall,
+    forbidSuccess,
+    forceProblem,
+} from "./failed-response.js";
 
 const ENLIST_TIMEOUT = 5000;
 const MAX_HEADER = 6 * 1024;
@@ -75,6 +81,7 @@ export async function participate<Db, T>(
         if (error instanceof BranchRejectedError && error.code === "branch-prepared")
             explainSecondCall(response, error.message);
         forceProblem(response, error);
+        if (scopes.get(response)?.active) discardSecondResponse(response);
         throw error;
     }
 }
