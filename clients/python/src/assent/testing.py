@@ -90,12 +90,12 @@ class _Coordinator:
     def respond(self, request: httpx.Request) -> httpx.Response:
         path = request.url.path.partition("/v1/transactions")[2].removeprefix("/")
         if not path:
-            view: Json = {"id": self.create_id()}
+            view: Json = {"id": self.create_id(), "state": "ACTIVE"}
             known = self._keys.setdefault(request.headers.get("Idempotency-Key", view["id"]), view)
             self._transactions[known["id"]] = known
             return httpx.Response(201 if known is view else 200, json=known)
         transaction_id, _, action = path.partition("/")
-        view = self._transactions.setdefault(transaction_id, {"id": transaction_id})
+        view = self._transactions.setdefault(transaction_id, {"id": transaction_id, "state": "ACTIVE"})
         if outcome := {"commit": "COMMITTED", "abort": "ABORTED"}.get(action):
             view.update(state=outcome, outcome=outcome)
         return httpx.Response(200, json=view)

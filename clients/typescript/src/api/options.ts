@@ -120,10 +120,8 @@ export function duration(option: string, value: number | string = DEFAULT_TIMEOU
 export function baseUrl(option: string, value: string): string {
     const url = URL.canParse(value) ? new URL(value) : undefined;
     if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
-        const shown = String(value).replace(/\/\/.*@/, "//***@");
-        throw new UsageError(
-            `${option} has "${shown}". Give a URL such as http://host:8080, without credentials or a query.`,
-        );
+        // The value can contain a password or a token.
+        throw new UsageError(`${option} needs a URL such as http://host:8080, without credentials or a query.`);
     }
     return url.href.replace(/\/+$/, "");
 }

@@ -11,6 +11,9 @@ import type { Deadline } from "../support/deadline.js";
 
 /** Longer than the 3 seconds for which a node holds a request during an election. */
 const ATTEMPT_TIMEOUT = 4000;
+const PROBLEM_TYPE = /^(?:urn:assent:problem:|about:blank$)/;
+/** A successful response of the REST API has one of these. */
+const RESULT_FIELDS = ["state", "outcome", "outcomes", "keys"];
 
 /** A coordinator's response, which is a transaction, a branch or a problem. */
 export interface Reply {
@@ -50,8 +53,10 @@ export interface Exchange<T> {
     headers?: Record<string, string>;
     body?: string | undefined;
     attemptTimeout?: number;
-    /** Interprets a final response. If it throws, the request is repeated. */
-    read(response: Response, text: string, repeated: boolean): T;
+    /** What the request begins. It then has nothing to lose, so a gateway's 401 or 403 also ends it. */
+    begins?: string | undefined;
+    /** Interprets a final response. It returns nothing for a proxy's, and the request is then repeated. */
+    read(response: Response, text: string, repeated: boolean): T | undefined;
 }
 
 export type CoordinatorClient = Pick<Coordinators, "post">;
@@ -78,12 +83,13 @@ export class Coordinators {
     async json(path: string, content: object | undefined, deadline: Deadline, key?: string): Promise<Reply> {
         const headers = { "content-type": "application/json", ...(key && { "idempotency-key": key }) };
         const method = content ? "POST" : "GET";
-        return this.send({ method, path, headers, body: JSON.stringify(content), read: parseReply }, deadline);
+        const begins = path === "/v1/transactions" ? "a transaction" : undefined;
+        return this.send({ method, path, headers, body: JSON.stringify(content), begins, read: parseReply }, deadline);
     }
 
     /** Retries a request until a response is final or the deadline passes. */
     async send<T>(exchange: Exchange<T>, deadline: Deadline): Promise<T> {
-        const { method, path, body, attemptTimeout = ATTEMPT_TIMEOUT } = exchange;
+        const { method, path, body, begins, attemptTimeout = ATTEMPT_TIMEOUT } = exchange;
         const failures = new Map<string, string>();
         let repeated = false;
         let index = this.preferred;
@@ -97,16 +103,21 @@ export class Coordinators {
                 const response = await fetch(url + path, { method, headers, body, signal, redirect: "manual" });
                 const { status } = response;
                 const text = await response.text();
-                if (![202, 408, 429].includes(status) && (status < 500 || status === 501)) {
-                    const reply = exchange.read(response, text, repeated);
+                const isFinal = ![202, 408, 429].includes(status) && (status < 500 || status === 501);
+                const reply = isFinal ? exchange.read(response, text, repeated) : undefined;
+                if (reply) {
                     const leader = this.urls.indexOf(response.headers.get("assent-leader") ?? "");
                     this.preferred = leader < 0 || failures.has(this.urls[leader]!) ? index : leader;
                     return reply;
                 }
+                if (begins && (status === 401 || status === 403))
+                    throw refusal(`begin ${begins}`, { status, problem: "", repeated, body: {} });
                 repeated ||= status !== 429;
-                pause = Number(response.headers.get("retry-after")) * 1000 || pause;
-                failures.set(url, `status ${status} ${text.slice(0, 300)}`);
+                const problem = response.ok ? undefined : parseReply(response, text, repeated);
+                if (problem) pause = Number(response.headers.get("retry-after")) * 1000 || pause;
+                failures.set(url, describe(status, problem));
             } catch (error) {
+                if (error instanceof CoordinatorRefusedError) throw error;
                 repeated ||= (error as { cause?: { code?: string } }).cause?.code !== "ECONNREFUSED";
                 if (deadline.left > 1 || !failures.has(url)) failures.set(url, messageOf(error));
             }
@@ -128,8 +139,25 @@ export class Coordinators {
     }
 }
 
-export function parseReply({ status, ok, headers }: Response, text: string, repeated: boolean): Reply {
-    const json = ok || headers.get("content-type")?.includes("json");
-    const body = (json ? JSON.parse(text) : { detail: "The URL may not be that of a coordinator." }) as Reply["body"];
-    return { status, body, repeated, problem: body.type?.replace("urn:assent:problem:", "") ?? "" };
+/** Returns a result or a problem of the REST API, or nothing if the response is not a coordinator's. */
+export function parseReply({ status, ok }: Response, text: string, repeated: boolean): Reply | undefined {
+    const body = parseObject(text);
+    const type = String(body.type);
+    if (ok) return RESULT_FIELDS.some((field) => field in body) ? { status, body, repeated, problem: "" } : undefined;
+    if (status < 400 || !PROBLEM_TYPE.test(type)) return undefined;
+    return { status, body, repeated, problem: type.replace("urn:assent:problem:", "") };
+}
+
+function parseObject(text: string): Reply["body"] {
+    try {
+        return Object(JSON.parse(text)) as Reply["body"];
+    } catch {
+        return {};
+    }
+}
+
+/** Quotes no other server's page, which can repeat the request with its secret. */
+function describe(status: number, problem: Reply | undefined): string {
+    if (problem) return `status ${status} ${problem.problem} ${String(problem.body.detail).slice(0, 300)}`;
+    return status === 202 ? "status 202, no outcome yet" : `status ${status} from a proxy or another server`;
 }

@@ -39,6 +39,10 @@ const END_ATTEMPT_TIMEOUT = 20_000;
 const EQUIVALENT = /^([0-9a-f]{64}) (closed|active)$/gm;
 const CLOSED = ["Closing", "Closed", "FailedToClose"];
 const CANCELLED = ["Cancelling", "Cancelled", "FailedToCancel"];
+/** The coordinator's plain text is a URL, a state, or a sentence about the saga. */
+const OWN_TEXT = new RegExp(
+    `^(?:https?://|(?:${["Active", ...CLOSED, ...CANCELLED].join("|")})$|The (?:outcome of the )?saga )`,
+);
 
 /** The buffer replaces half of a surrogate pair, which cannot be encoded. */
 const encode = (text: string, limit: number) => encodeURIComponent(Buffer.from(text.slice(0, limit)).toString());
@@ -54,7 +58,7 @@ export class LraClient implements SagaCoordinator {
 
     async start(name: string, key: string, timeout: number): Promise<string> {
         const query = `ClientID=${encode(name, 128)}&TimeLimit=${Math.round(timeout)}${key && `&Key=${encode(key, 128)}`}`;
-        const exchange = { method: "POST", path: `/lra-coordinator/start?${query}`, read };
+        const exchange = { method: "POST", path: `/lra-coordinator/start?${query}`, begins: "a saga", read };
         const reply = await this.coordinators.send(exchange, new Deadline(START_TIMEOUT));
         if (reply.status !== 201) throw refusal("start a saga", reply);
         return reply.text;
@@ -118,8 +122,10 @@ export class LraClient implements SagaCoordinator {
 
 type TextReply = Reply & { text: string };
 
-function read(response: Response, text: string, repeated: boolean): TextReply {
-    if (response.headers.get("content-type")?.includes("json"))
-        return { ...parseReply(response, text, repeated), text: "" };
-    return { status: response.status, problem: "", repeated, body: { detail: text.slice(0, 300) }, text: text.trim() };
+function read(response: Response, text: string, repeated: boolean): TextReply | undefined {
+    const { ok, status } = response;
+    if ((ok || status >= 400) && OWN_TEXT.test(text.trim()))
+        return { status, problem: "", repeated, body: { detail: text.slice(0, 300) }, text: text.trim() };
+    const problem = ok ? undefined : parseReply(response, text, repeated);
+    return problem && { ...problem, text: "" };
 }

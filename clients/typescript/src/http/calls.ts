@@ -32,6 +32,7 @@ export const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 const REDIRECTS = [301, 302, 303, 307, 308];
 const OPTIONAL = "To continue after such a response, pass optional: true to the call.";
 const NO_RESPONSE = "no response";
+const QUOTING_ERROR = /URL that includes credentials|Failed to parse URL|invalid header value/;
 const MAX_HINT = 4096;
 
 /** Sends a business call so that it runs at most once, and records its branches or its failure in the scope. */
@@ -50,7 +51,7 @@ export async function call(
     let host: string | undefined;
     let status: number | undefined;
     try {
-        const request = new Request(input, { ...init, redirect: "manual" });
+        const request = createRequest(input, init);
         description = describe(request);
         host = new URL(request.url).host;
         scope.shared = true;
@@ -86,6 +87,16 @@ function notSent(failure: Error): Error {
     const { transactionId, reason, cause } = failure;
     const message = `This call was not sent, because an earlier call or query has failed: ${reason.message ?? ""}`;
     return new TransactionAbortedError(transactionId, { ...reason, message }, cause === undefined ? {} : { cause });
+}
+
+/** Creates the request of a call. Its error can become the reason for an abort, so it quotes no URL or header value. */
+export function createRequest(input: string | URL | Request, init: CallInit): Request {
+    try {
+        return new Request(input, { ...init, redirect: "manual" });
+    } catch (error) {
+        const [problem] = QUOTING_ERROR.exec(messageOf(error)) ?? [];
+        throw problem ? new TypeError(`The call is invalid: ${problem}`) : error;
+    }
 }
 
 /** Describes a request without its query, which can hold secrets. */

@@ -3,7 +3,7 @@ import { messageOf } from "../api/errors.js";
 import { digest, type SagaWork, TOKEN } from "../scope/saga-work.js";
 import type { Scope } from "../scope/scope.js";
 import { currentContext } from "../support/context.js";
-import { type CallInit, describe, SAFE_METHODS, type Send } from "./calls.js";
+import { type CallInit, createRequest, describe, SAFE_METHODS, type Send } from "./calls.js";
 import { forApplication } from "./responses.js";
 
 const KNOWN_EFFECTS = ["applied", "failed", "nested", "unconfirmed"];
@@ -19,7 +19,7 @@ export async function callInSaga(
     input: string | URL | Request,
     init: CallInit = {},
 ): Promise<Response> {
-    const request = new Request(input, { ...init, redirect: "manual" });
+    const request = createRequest(input, init);
     const description = describe(request);
     const writes = !SAFE_METHODS.includes(request.method);
     const lost = (error: unknown) =>

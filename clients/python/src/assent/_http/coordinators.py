@@ -18,10 +18,17 @@ type Secret = str | Callable[[], str] | None
 # A node holds a request for three seconds during an election.
 _ATTEMPT_TIMEOUT = 5.0
 _CONNECT_TIMEOUT = 1.0
+_PROBLEM_TYPES = ("urn:assent:problem:", "about:blank")
+# A successful response of the REST API has one of these.
+_RESULT_FIELDS = {"state", "outcome", "outcomes", "keys"}
+_FOREIGN = "from a proxy or another server"
 
 
 def base_url(name: str, value: str) -> str:
-    url = httpx.URL(value.strip())
+    try:
+        url = httpx.URL(value.strip())
+    except httpx.InvalidURL:  # Its message can quote a part of a password.
+        url = httpx.URL()
     if url.scheme not in ("http", "https") or not url.host or url.userinfo or url.query or url.fragment:
         raise ValueError(f"`{name}` needs a URL such as http://host:8080, without credentials or a query.")
     return str(url).rstrip("/")
@@ -68,7 +75,9 @@ class Coordinators:
     async def request(self, path: str, body: Json | None, patience: float, key: str | None = None) -> Reply:
         """Repeats a POST, or a GET if there is no body, until it has a final response or `patience` has elapsed."""
         method, headers = "GET" if body is None else "POST", {"Idempotency-Key": key} if key else {}
-        return await self.exchange(method, f"/v1/transactions{path}", headers, json_reply, patience, body)
+        return await self.exchange(
+            method, f"/v1/transactions{path}", headers, json_reply, patience, body, begins=not path
+        )
 
     async def exchange[R](
         self,
@@ -79,8 +88,13 @@ class Coordinators:
         patience: float,
         body: Json | None = None,
         attempt_timeout: float = _ATTEMPT_TIMEOUT,
+        *,
+        begins: bool = False,
     ) -> R:
-        """Repeats a request until `final` accepts its response."""
+        """Repeats a request until `final` accepts its response. It must accept none of a proxy.
+
+        A request that `begins` a transaction or saga has nothing to lose, so a gateway's 401 or 403 also ends it.
+        """
         deadline = time.monotonic() + patience
         node = self._preferred
         failures: dict[str, str] = {}
@@ -102,8 +116,10 @@ class Coordinators:
                     leader = response.headers.get("Assent-Leader", "").rstrip("/")
                     self._preferred = self.urls.index(leader) if leader in self.urls else node
                     return reply
-                failures[url] = f"status {response.status_code} {response.text[:300]!r}"
-                if (seconds := response.headers.get("Retry-After", "")).isdecimal():
+                if begins and response.status_code in (401, 403):
+                    Reply(response.status_code, {}).require_success()
+                failures[url] = _describe(response)
+                if problem_in(response) and (seconds := response.headers.get("Retry-After", "")).isdecimal():
                     pause = min(float(seconds), _ATTEMPT_TIMEOUT)
             except (httpx.HTTPError, OSError) as error:
                 failures[url] = repr(error)
@@ -130,10 +146,27 @@ class Coordinators:
 def json_reply(response: httpx.Response) -> Reply | None:
     if response.status_code in (202, 408, 429) or response.is_server_error:
         return None
+    body = _json_object(response) if response.is_success else problem_in(response)
+    if not body or (response.is_success and _RESULT_FIELDS.isdisjoint(body)):
+        return None
+    return Reply(response.status_code, body, response.extensions["assent_repeated"])
+
+
+def problem_in(response: httpx.Response) -> Json | None:
+    """Returns the body of an error response, if it is a coordinator's."""
+    body = _json_object(response)
+    return body if response.is_error and str(body.get("type")).startswith(_PROBLEM_TYPES) else None
+
+
+def _json_object(response: httpx.Response) -> Json:
     try:
-        body = response.json()
+        return body if isinstance(body := response.json(), dict) else {}
     except ValueError:
-        body = None
-    if isinstance(body, dict):
-        return Reply(response.status_code, body, response.extensions["assent_repeated"])
-    return None if response.is_success else Reply(response.status_code, {})
+        return {}
+
+
+def _describe(response: httpx.Response) -> str:
+    """Quotes no other server's page, which can repeat the request with its secret."""
+    if problem := problem_in(response):
+        return f"status {response.status_code} {problem['type']} {str(problem.get('detail'))[:300]!r}"
+    return "status 202, no outcome yet" if response.status_code == 202 else f"status {response.status_code} {_FOREIGN}"

@@ -12,7 +12,7 @@ from .._errors import (
     SagaOutcomeUnknownError,
     StepRejectedError,
 )
-from .._http.coordinators import Coordinators
+from .._http.coordinators import Coordinators, problem_in
 from .._log import log
 from .._scopes.saga_scope import SagaScope
 
@@ -23,6 +23,8 @@ _ATTEMPT_TIMEOUT = 20.0
 _EQUIVALENT = re.compile(r"^([0-9a-f]{64}) (closed|active)$", re.MULTILINE)
 _CLOSED = ("Closing", "Closed", "FailedToClose")
 _CANCELLED = ("Cancelling", "Cancelled", "FailedToCancel")
+# The coordinator's plain text is a URL, a state, or a sentence about the saga.
+_OWN_TEXT = re.compile(rf"https?://|({'|'.join(('Active', *_CLOSED, *_CANCELLED))})$|The (outcome of the )?saga ")
 
 type Receipts = tuple[str, str]
 
@@ -94,15 +96,17 @@ class LraClient:
         return state
 
     async def _send(self, method: str, path: str, headers: dict[str, str], patience: float) -> httpx.Response:
-        timeout = min(_ATTEMPT_TIMEOUT, patience * 2 / 3)
+        timeout, begins = min(_ATTEMPT_TIMEOUT, patience * 2 / 3), path.startswith("start?")
         return await self._coordinators.exchange(
-            method, f"/lra-coordinator/{path}", headers, _final, patience, attempt_timeout=timeout
+            method, f"/lra-coordinator/{path}", headers, _final, patience, attempt_timeout=timeout, begins=begins
         )
 
 
 def _final(response: httpx.Response) -> httpx.Response | None:
     status = response.status_code
-    return None if status in (408, 429) or (status >= 500 and status != 501) else response
+    if status in (408, 429) or (status >= 500 and status != 501):
+        return None
+    return response if problem_in(response) or (not 300 <= status < 400 and _OWN_TEXT.match(response.text)) else None
 
 
 def _describe(response: httpx.Response) -> str:
