@@ -10,6 +10,7 @@ tests:
       - {series: 'up{job="assent", instance="n1"}', values: '1x60'}
       - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
       - {series: 'assent_leader{job="assent", instance="n2", group="0"}', values: '0x60'}
+      - {series: 'assent_failover{job="assent", instance="n1", group="0", state="possible"}', values: '1x60'}
       - {series: 'assent_log_lag{job="assent", instance="n2", group="0"}', values: '3x60'}
       - {series: 'assent_groups_stuck{job="assent", instance="n2"}', values: '0x60'}
       - {series: 'assent_indoubt_age_seconds{job="assent", instance="n1", group="0"}', values: '2x60'}
@@ -75,6 +76,33 @@ tests:
           - {value: 1, labels: '{alertname="AssentLogLags"}'}
           - {value: 1, labels: '{alertname="AssentDiskFills"}'}
 
+  # The followers of group 0 are cut off from each other. Group 1 does not need its failing connection. Group 2 has a stopped node.
+  - name: failing Raft connections
+    interval: 15s
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
+      - {series: 'assent_failover{job="assent", instance="n1", group="0", state="blocked"}', values: '1x40 stale'}
+      - {series: 'assent_raft_connection_failing{job="assent", instance="n1", group="0", from="n2", to="n3", cause="tls"}', values: '1x40 stale'}
+      - {series: 'assent_failover{job="assent", instance="n1", group="1", state="possible"}', values: '1x40 stale'}
+      - {series: 'assent_raft_connection_failing{job="assent", instance="n1", group="1", from="n1", to="n4", cause="timeout"}', values: '1x40 stale'}
+      - {series: 'assent_failover{job="assent", instance="n1", group="2", state="too_few_replicas"}', values: '1x60'}
+    alert_rule_test:
+      - alertname: AssentFailoverBlocked
+        eval_time: 0s
+        exp_alerts:
+          - exp_labels: {severity: critical, job: assent, group: "0", from: n2, to: n3, cause: tls}
+            exp_annotations:
+              summary: "Group 0 could not elect a successor to its leader, because n2 cannot open Raft connections to n3 (tls)."
+              description: "Enough coordinators are running, but they cannot open the connections that an election needs. The group stops if its leader fails."
+              runbook: docs/operating/runbook.md#a-group-cannot-fail-over
+    promql_expr_test:
+      - expr: count by (alertname, from, to) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentFailoverBlocked", from="n2", to="n3"}'}
+          - {value: 1, labels: '{alertname="AssentRaftConnectionFails", from="n1", to="n4"}'}
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 12m, exp_samples: [{value: 0, labels: '{}'}]}
+
   # The report of group 0 ends with an election. That of group 1 is resolved before one.
   - name: unconfirmed rollbacks
     interval: 1m
@@ -127,6 +155,20 @@ tests:
         exp_samples:
           - {value: 1, labels: '{alertname="AssentRefusesRequests", status="429"}'}
           - {value: 1, labels: '{alertname="AssentRefusesRequests", status="503"}'}
+
+  - name: a rate of rejections below one per second
+    interval: 1m
+    input_series:
+      - {series: 'assent_batch_rejections_total{job="assent", instance="n1", status="503"}', values: '0+12x20'}
+    alert_rule_test:
+      - alertname: AssentRefusesRequests
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: assent, status: "503"}
+            exp_annotations:
+              summary: "Coordinators reject 0.2 requests per second with status 503 (429: overloaded, 503: no leader)."
+              description: "Coordinators reject requests with 429 (overloaded) or 503 (no leader), including requests inside a batch."
+              runbook: docs/operating/runbook.md#a-client-receives-no-outcome
 
   # n1 loses 1.2 GB per hour and has 7.8 GB above its reserve at the start. n2 loses a tenth of that. n3 has a small, empty volume.
   - name: disks that fill

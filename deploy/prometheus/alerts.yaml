@@ -37,6 +37,30 @@ groups:
           description: "A group has no leader, or no node reports a group that was reported within the last day. Its transactions cannot commit, and prepared branches keep their locks."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
+      # The leader has confirmed the failure, and has ruled out a stopped node. The ranges bridge a round without a result.
+      - alert: AssentFailoverBlocked
+        expr: |
+          max by (job, group, from, to, cause) (max_over_time(assent_raft_connection_failing[30s]))
+            and on (job, group) max_over_time(assent_failover{state="blocked"}[30s])
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} could not elect a successor to its leader, because {{ $labels.from }} cannot open Raft connections to {{ $labels.to }} ({{ $labels.cause }})."
+          description: "Enough coordinators are running, but they cannot open the connections that an election needs. The group stops if its leader fails."
+          runbook: docs/operating/runbook.md#a-group-cannot-fail-over
+
+      - alert: AssentRaftConnectionFails
+        expr: |
+          max by (job, from, to) (
+            max_over_time(assent_raft_connection_failing[1m])
+              unless on (job, group) max_over_time(assent_failover{state="blocked"}[1m])
+          )
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.from }} cannot open Raft connections to {{ $labels.to }}. A restart or a change of leader may leave a group unable to fail over."
+          description: "A coordinator cannot open new Raft connections to another running one, although the next election may not need them."
+          runbook: docs/operating/runbook.md#a-group-cannot-fail-over
+
       - alert: AssentLeaderChangesOften
         expr: sum by (job, group) (changes(assent_leader[15m])) > 8
         labels: {severity: warning}
@@ -107,7 +131,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Coordinators reject {{ $value | humanize }} requests per second with status {{ $labels.status }} (429: overloaded, 503: no leader)."
+          summary: "Coordinators reject {{ $value | printf \"%.1f\" }} requests per second with status {{ $labels.status }} (429: overloaded, 503: no leader)."
           description: "Coordinators reject requests with 429 (overloaded) or 503 (no leader), including requests inside a batch."
           runbook: docs/operating/runbook.md#a-client-receives-no-outcome
 

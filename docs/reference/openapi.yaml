@@ -6553,6 +6553,42 @@ components:
       required:
       - keys
       - missing
+    ClusterFailedConnection:
+      type: object
+      properties:
+        from:
+          type: string
+          description: the id of the connecting node
+        to:
+          type: string
+          description: the id of the other node
+        cause:
+          $ref: "#/components/schemas/ConnectionFailure"
+          description: "UNRESOLVED, UNREACHABLE, TIMEOUT, TLS or REJECTED"
+        detail:
+          type: string
+          description: a description of the latest failure
+      required:
+      - cause
+      - detail
+      - from
+      - to
+    ClusterFailover:
+      type: object
+      properties:
+        state:
+          $ref: "#/components/schemas/FailoverState"
+          description: "POSSIBLE, BLOCKED by failed connections, TOO_FEW_REPLICAS\
+            \ if those that respond to the leader are no majority without it, or UNKNOWN"
+        failedConnections:
+          type: array
+          description: "the connections between running replicas that keep failing,\
+            \ even if a failover does not need them"
+          items:
+            $ref: "#/components/schemas/ClusterFailedConnection"
+      required:
+      - failedConnections
+      - state
     ClusterGroup:
       type: object
       properties:
@@ -6586,6 +6622,12 @@ components:
           - "null"
           format: int32
           description: the cluster version whose formats the group uses; null if unknown
+        failover:
+          anyOf:
+          - $ref: "#/components/schemas/ClusterFailover"
+          - type: "null"
+          description: whether the group could elect a successor to its leader; null
+            unless the leader has reported it
       required:
       - id
       - replicas
@@ -6679,6 +6721,21 @@ components:
       - groups
       - handedOverVotes
       - nodes
+    ConnectionFailure:
+      type: string
+      enum:
+      - UNRESOLVED
+      - UNREACHABLE
+      - TIMEOUT
+      - TLS
+      - REJECTED
+    FailoverState:
+      type: string
+      enum:
+      - POSSIBLE
+      - BLOCKED
+      - TOO_FEW_REPLICAS
+      - UNKNOWN
     HandedOverVotes:
       type: string
       enum:

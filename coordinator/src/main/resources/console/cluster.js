@@ -3,8 +3,14 @@
 import { request } from "./api.js";
 import { formatCount, renderBadge, renderProperties } from "./components.js";
 import { h } from "./dom.js";
+import { renderGroupNotices } from "./group-health.js";
 
 const SLOTS = 16_384;
+const FAILOVER_BADGES = {
+  POSSIBLE: ["possible", "good"],
+  BLOCKED: ["blocked", "bad"],
+  TOO_FEW_REPLICAS: ["too few replicas", "warn"],
+};
 
 export async function load() {
   return request("cluster");
@@ -26,6 +32,7 @@ export function render({ nodes, groups }, cluster, route, staleSince, layout) {
   return [
     h("h1", { tabindex: -1 }, getTitle()),
     h("p", {}, "The console of any coordinator shows the whole cluster."),
+    renderGroupNotices({ groups }),
     h("section", { class: "card", "data-key": "layout" }, renderLayout(layout)),
     h("h2", {}, "Nodes"),
     h(
@@ -104,7 +111,7 @@ export function renderConsoleLink({ id, url }, text = url) {
     : text;
 }
 
-function renderGroup({ id, leader, term, replicas }, placed) {
+function renderGroup({ id, leader, term, replicas, failover }, placed) {
   const quorum = Math.floor(replicas.length / 2) + 1;
   const moving = placed && String([...placed.nodes].sort()) !== String([...placed.target].sort());
   return h(
@@ -113,6 +120,7 @@ function renderGroup({ id, leader, term, replicas }, placed) {
     h("h3", {}, `Group ${id} `, leader ? renderBadge(`led by ${leader}`, "good") : renderBadge("no leader", "bad")),
     h("p", {}, `Term ${term}. A quorum is ${quorum} of ${formatCount(replicas.length, "replica")}.`),
     renderProperties([
+      ["Failover", leader && renderBadge(...(FAILOVER_BADGES[failover?.state] ?? ["unknown"]))],
       ["Slot share", placed && renderSlotShare(placed.slots)],
       ["Joining replica", placed?.joining],
       ["Leaving replica", placed?.leaving],

@@ -4,6 +4,7 @@ import { renderActivity } from "./activity.js";
 import { request, requestOptional } from "./api.js";
 import { formatAttention, formatCount, renderBadge, renderCauseAndRemedy, renderMissingData } from "./components.js";
 import { h } from "./dom.js";
+import { findFailedConnections, formatBlockedFailover, formatLostQuorum, renderGroupNotices } from "./group-health.js";
 import { formatDuration, now, renderInstant } from "./time.js";
 import { renderTransactionTable } from "./transaction-table.js";
 
@@ -83,6 +84,7 @@ export function render(data, cluster, route, staleSince) {
       renderCoordinators(cluster),
       renderParticipants(data.participants),
     ),
+    renderGroupNotices(cluster),
     renderMissingData(data),
     renderActionsNotice(data.actions),
     renderSagasNotice(data.sagas, cluster),
@@ -93,6 +95,10 @@ export function render(data, cluster, route, staleSince) {
 
 /** Returns a one-line summary, which is also the title of the browser tab. */
 export function getTitle(data, cluster) {
+  const outage = formatOutage(cluster);
+  if (outage) {
+    return outage;
+  }
   if (data.transactions.length > 0 || hasTroubledSagas(data.sagas)) {
     return formatTroubled(data);
   }
@@ -103,10 +109,15 @@ export function getTitle(data, cluster) {
   const unhealthy = [
     ...cluster.nodes.filter(({ state }) => state !== "UP").map(({ id }) => id),
     ...cluster.groups.filter(({ leader }) => !leader).map(({ id }) => `group ${id}`),
+    ...(findFailedConnections(cluster).length > 0 ? ["the Raft connections"] : []),
     ...findUnhealthyEndpoints(data.participants).map(formatEndpoint),
     ...(data.actions.reports?.length > 0 ? ["the actions"] : []),
   ];
   return unhealthy.length > 0 ? `No transactions are stuck, but check ${unhealthy.join(", ")}` : HEALTHY;
+}
+
+function formatOutage(cluster) {
+  return formatLostQuorum(cluster) ?? formatBlockedFailover(cluster);
 }
 
 /** A page that is not the last can be empty while sagas are held. */
@@ -146,6 +157,7 @@ function formatEndpoint({ participants, endpoint }) {
 function renderSummary(data, causes, cluster, staleSince) {
   const title = getTitle(data, cluster);
   const isHealthy = title === HEALTHY;
+  const isBad = causes.length > 0 || hasTroubledSagas(data.sagas) || formatOutage(cluster) !== null;
   const since = causes[0]?.since;
   if (staleSince !== 0) {
     return h(
@@ -157,7 +169,7 @@ function renderSummary(data, causes, cluster, staleSince) {
   }
   return h(
     "div",
-    { class: `summary ${isHealthy ? "good" : causes.length > 0 || hasTroubledSagas(data.sagas) ? "bad" : "warn"}` },
+    { class: `summary ${isHealthy ? "good" : isBad ? "bad" : "warn"}` },
     h("h1", { tabindex: -1 }, title),
     since && h("p", {}, `The longest wait is ${formatDuration(now() - Date.parse(since))}.`),
     isHealthy && h("p", {}, "No transactions need attention."),

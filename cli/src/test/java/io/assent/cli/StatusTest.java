@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
 import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.ClusterView.FailedConnection;
+import io.assent.protocol.api.ClusterView.Failover;
 import io.assent.protocol.api.MeasurementsView;
 import io.assent.protocol.api.MissingNodeView;
 import java.util.List;
@@ -152,6 +154,34 @@ class StatusTest {
         assertThat(node.run("status").expect(ExitCode.OK).out())
                 .contains("Transactions could not be checked")
                 .doesNotContain("healthy");
+    }
+
+    @Test
+    void isUnhealthyAndNamesThePairIfAGroupCouldNotElectASuccessor() {
+        failover(new Failover(Failover.BLOCKED, List.of(new FailedConnection("n2", "n3", "TLS", "It has expired"))));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .containsPattern("3/3 +no")
+                .contains("Group 0 could not elect a successor")
+                .contains("Node n2 cannot open Raft connections to n3. It has expired. Check the certificates");
+    }
+
+    @Test
+    void isHealthyIfFailoverIsUnknownOrOnlyLacksReplicas() {
+        Map.of(Failover.POSSIBLE, "yes", Failover.UNKNOWN, "-", Failover.TOO_FEW_REPLICAS, "no")
+                .forEach((state, cell) -> {
+                    failover(new Failover(state, List.of()));
+
+                    assertThat(node.run("status").expect(ExitCode.OK).out()).containsPattern("3/3 +" + cell);
+                });
+    }
+
+    private void failover(Failover failover) {
+        ClusterView view = Responses.cluster(node.url(), "LEADER", "FOLLOWER", "FOLLOWER");
+        node.respond(
+                Responses.CLUSTER,
+                200,
+                new ClusterView(view.nodes(), List.of(view.groups().getFirst().withFailover(failover)), "accept"));
     }
 
     private ClusterView clusterOf(String incarnation) {

@@ -393,7 +393,7 @@ class AcceptorApiTest {
         assertThat(reply.response().body())
                 .isEqualTo(("{'node':'n1','groups':[{'group':0,'replica':'n1',"
                                 + recipientFields().replaceFirst("'acceptor':'n1',", "")
-                                + ",'holders':[],'known':[],'lowDisk':null}]}")
+                                + ",'holders':[],'known':[],'lowDisk':null}],'probes':{}}")
                         .replace('\'', '"'));
 
         assertThat(reply.text("/node")).isEqualTo("n1");

@@ -31,6 +31,7 @@ class ArchitectureTest {
     private static final String CLUSTER = "io.assent.protocol.cluster";
     private static final String SCALING = "io.assent.coordinator.cluster.scaling";
     private static final String VERSION = "io.assent.coordinator.cluster.version";
+    private static final String FAILOVER = "io.assent.coordinator.cluster.failover";
     private static final String BACKUP = "io.assent.coordinator.backup";
     private static final String NODE = "io.assent.coordinator.node";
 
@@ -128,7 +129,12 @@ class ArchitectureTest {
             ROUTING,
             SECURITY,
             SCALING,
-            VERSION);
+            VERSION,
+            FAILOVER);
+
+    @ArchTest
+    static final ArchRule FAILOVER_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            FAILOVER, "it only reports, and reaches the probes through a port", API, STATE, LEADER, ROUTING, NODE);
 
     @ArchTest
     static final ArchRule MEMBERSHIP_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(

@@ -428,7 +428,7 @@ class ConsoleIT {
         browser.read("window.fetch = originalFetch");
         browser.tabTo("Overview");
         browser.press("Enter");
-        browser.awaitText("No problems found");
+        browser.awaitText("The cluster has no quorum");
     }
 
     @Test
@@ -437,7 +437,8 @@ class ConsoleIT {
         nodes.start(1);
         browser.open(nodes.api(1).url() + "/console/");
         enter(SECRET);
-        browser.awaitText("No problems found, but the data may be incomplete");
+        browser.awaitText("The cluster has no quorum");
+        browser.awaitText("If a majority has lost its data");
         browser.awaitText("n3: The node is unreachable");
         browser.awaitText("Partial data: the charts omit the transactions led by n2, n3.");
         assertClusterPageDoesNotWaitForTheLayout();

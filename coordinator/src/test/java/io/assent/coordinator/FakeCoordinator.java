@@ -10,6 +10,7 @@ import io.assent.coordinator.config.NetworkConfiguration;
 import io.assent.coordinator.delivery.DeliveryProperties;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.leader.PeerProbes;
 import io.assent.coordinator.leader.ReplicaSets;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.TransactionLogProperties;
@@ -91,6 +92,11 @@ class FakeCoordinator {
         ReplicaHost host = mock(ReplicaHost.class);
         when(host.replica()).thenReturn(layout.self().id());
         return host;
+    }
+
+    @Bean
+    PeerProbes peerProbes() {
+        return mock(PeerProbes.class);
     }
 
     @Bean

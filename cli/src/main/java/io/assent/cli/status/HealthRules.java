@@ -1,11 +1,13 @@
 package io.assent.cli.status;
 
 import io.assent.cli.output.Text;
+import io.assent.protocol.api.ClusterView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Determines the problems of a cluster, each with its remedy. */
 record HealthRules(long maxLag, Duration maxSkew) {
@@ -21,7 +23,24 @@ record HealthRules(long maxLag, Duration maxSkew) {
         for (StatusReport.Node node : nodes) {
             problemsOf(node, groups).forEach(text -> problems.add("Node " + node.id() + " " + text));
         }
+        groups.stream()
+                .flatMap(group -> Stream.ofNullable(group.failover()))
+                .flatMap(failover -> failover.failedConnections().stream())
+                .map(HealthRules::problemOf)
+                .distinct()
+                .forEach(problems::add);
         return problems;
+    }
+
+    private static String problemOf(ClusterView.FailedConnection failed) {
+        String remedy = switch (failed.cause()) {
+            case "TLS" -> "Check the certificates and trusted authorities in assent.raft.ssl-bundle on both nodes.";
+            case "REJECTED" -> "See \"A node rejects Raft requests\" in the runbook.";
+            case "UNRESOLVED" -> "Check the name service on " + failed.from() + ".";
+            default -> "Check the address, and the firewalls between the two nodes.";
+        };
+        return "Node " + failed.from() + " cannot open Raft connections to " + failed.to() + ". " + failed.detail()
+                + ". " + remedy;
     }
 
     private static boolean lacksQuorum(StatusReport.Group group) {
@@ -35,6 +54,11 @@ record HealthRules(long maxLag, Duration maxSkew) {
         if (lacksQuorum(group)) {
             return Optional.of("has no quorum. Start its nodes. If their data is lost, run \"assent backup"
                     + " create --allow-local\" and restore.");
+        }
+        ClusterView.Failover failover = group.failover();
+        if (failover != null && failover.state().equals(ClusterView.Failover.BLOCKED)) {
+            return Optional.of(
+                    "could not elect a successor if its leader failed. Repair the Raft connections before you stop a node.");
         }
         return group.leader() == null
                 ? Optional.of("has no leader. If this lasts, check the connections between the Raft addresses.")

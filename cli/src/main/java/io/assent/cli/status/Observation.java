@@ -32,7 +32,8 @@ record Observation(ClusterView cluster, @Nullable LayoutView layout, Measurement
                 group.term(),
                 nodesOf(group, role -> true),
                 nodesOf(group, role -> !role.equals("UNKNOWN")),
-                measurements.bytes(group.id()).orElse(null));
+                measurements.bytes(group.id()).orElse(null),
+                group.failover());
     }
 
     private static List<String> nodesOf(ClusterView.Group group, Predicate<String> role) {

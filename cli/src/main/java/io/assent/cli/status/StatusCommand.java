@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
             figure by up to half of the round trip. With two nodes, either clock may be the wrong one.
             - ROOM is the free disk space above the reserve.
             - UP counts a group's responding replicas, and all its replicas.
+            - FAILOVER shows whether the other replicas could elect a successor if the leader failed.
             - SIZE is the latest snapshot and the log files after it, at the group's largest replica.
 
             The last lines count the transactions and sagas that need attention. They do not affect the \
@@ -44,6 +45,7 @@ import picocli.CommandLine.Option;
             - A node is down, is not ready, rejects the credentials, does not serve one of its replicas, or \
             has no room.
             - A group has no leader or no quorum.
+            - A running node cannot open new Raft connections to another.
             - A lag exceeds --max-lag, or a skew exceeds --max-skew by more than the error of the \
             measurement.""")
 public final class StatusCommand implements Callable<Integer> {

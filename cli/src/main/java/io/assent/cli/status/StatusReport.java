@@ -2,6 +2,7 @@ package io.assent.cli.status;
 
 import io.assent.cli.output.Table;
 import io.assent.cli.output.Text;
+import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.LayoutView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +57,19 @@ record StatusReport(
             long term,
             List<String> nodes,
             List<String> responding,
-            @Nullable Long bytes) {}
+            @Nullable Long bytes,
+            ClusterView.@Nullable Failover failover) {
+
+        /** Returns whether the group could elect a successor, as a cell of the table. */
+        @Nullable
+        String failoverText() {
+            return switch (failover == null ? ClusterView.Failover.UNKNOWN : failover.state()) {
+                case ClusterView.Failover.POSSIBLE -> "yes";
+                case ClusterView.Failover.BLOCKED, ClusterView.Failover.TOO_FEW_REPLICAS -> "no";
+                default -> null;
+            };
+        }
+    }
 
     StatusReport withAttention(List<String> findings) {
         return new StatusReport(healthy, version, nodes, groups, layout, problems, findings);
@@ -93,13 +106,14 @@ record StatusReport(
                     node.release(),
                     node.url());
         }
-        Table groupTable = new Table("GROUP", "LEADER", "TERM", "UP", "SIZE", "NODES");
+        Table groupTable = new Table("GROUP", "LEADER", "TERM", "UP", "FAILOVER", "SIZE", "NODES");
         for (Group group : groups) {
             groupTable.row(
                     group.id(),
                     group.leader(),
                     group.term(),
                     group.responding().size() + "/" + group.nodes().size(),
+                    group.failoverText(),
                     Text.bytes(group.bytes()),
                     group.nodes());
         }

@@ -1,5 +1,6 @@
 package io.assent.coordinator.cluster;
 
+import io.assent.coordinator.cluster.failover.FailoverWatch;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LocalClusterView;
@@ -27,14 +28,16 @@ final class ClusterController {
     private final ClusterLayout layout;
     private final LocalClusterView localView;
     private final OtherNodes others;
+    private final FailoverWatch failover;
     private final ReentrantLock refreshLock = new ReentrantLock();
     private @Nullable ClusterView cachedView;
     private long cachedAt;
 
-    ClusterController(ClusterLayout layout, LocalClusterView localView, OtherNodes others) {
+    ClusterController(ClusterLayout layout, LocalClusterView localView, OtherNodes others, FailoverWatch failover) {
         this.layout = layout;
         this.localView = localView;
         this.others = others;
+        this.failover = failover;
     }
 
     /** Returns this node's view merged with those of the other nodes, or only its own for a forwarded request. */
@@ -42,13 +45,13 @@ final class ClusterController {
     ClusterView cluster(HttpServletRequest request) {
         IncomingRequest incoming = IncomingRequest.of(request);
         if (incoming.forwarded() || layout.isAlone()) {
-            return localView.snapshot();
+            return failover.addTo(localView.snapshot());
         }
         refreshLock.lock();
         try {
             if (cachedView == null || System.nanoTime() - cachedAt >= CACHE_NANOS) {
                 cachedView = new ClusterViewMerger(others.query(incoming, ClusterView.class, NODE_TIMEOUT)
-                                .after(localView.snapshot()))
+                                .after(failover.addTo(localView.snapshot())))
                         .view();
                 cachedAt = System.nanoTime();
             }

@@ -66,7 +66,12 @@ record ClusterViewMerger(List<ClusterView> all) {
                 .flatMap(view -> Stream.ofNullable(view.version()))
                 .max(Comparator.naturalOrder())
                 .orElse(null);
-        return new ClusterView.Group(seen.id(), incarnation, leader, term, replicas(seen, leader), version);
+        ClusterView.Failover failover = views.stream()
+                .filter(view -> view.term() == term)
+                .flatMap(view -> Stream.ofNullable(view.failover()))
+                .findFirst()
+                .orElse(null);
+        return new ClusterView.Group(seen.id(), incarnation, leader, term, replicas(seen, leader), version, failover);
     }
 
     private List<ClusterView.Replica> replicas(ClusterView.Group seen, @Nullable String leader) {

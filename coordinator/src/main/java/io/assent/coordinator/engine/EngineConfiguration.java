@@ -1,5 +1,6 @@
 package io.assent.coordinator.engine;
 
+import io.assent.coordinator.cluster.failover.FailoverWatch;
 import io.assent.coordinator.cluster.membership.ReplicaJoiner;
 import io.assent.coordinator.cluster.scaling.CatalogBootstrap;
 import io.assent.coordinator.cluster.scaling.CatalogTasks;
@@ -15,6 +16,7 @@ import io.assent.coordinator.leader.LiveEvents;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.Observer;
+import io.assent.coordinator.leader.PeerProbes;
 import io.assent.coordinator.leader.RuntimeSettings;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.TransactionLogProperties;
@@ -30,6 +32,7 @@ import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.raft.RaftNodeProperties;
 import io.assent.coordinator.raft.ReplicaFootprint;
 import io.assent.coordinator.raft.Topology;
+import io.assent.coordinator.raft.VoteProbes;
 import io.assent.coordinator.routing.BoundedWait;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
@@ -97,6 +100,11 @@ class EngineConfiguration {
                 new RaftNode(topology, properties, end, meters, new PeerCredentials(tls, credentials::nodeSecrets));
         node.onNewLeader(heldRequests::wakeAll);
         return node;
+    }
+
+    @Bean
+    PeerProbes peerProbes(RaftNode node) {
+        return new VoteProbes(node);
     }
 
     /** Determines the groups of this node, for which it may have to ask other nodes. */
@@ -200,8 +208,8 @@ class EngineConfiguration {
     }
 
     @Bean
-    EngineLifecycle.Tasks engineTasks(VersionTask version, CatalogTasks catalog) {
-        return new EngineLifecycle.Tasks(version, catalog);
+    EngineLifecycle.Tasks engineTasks(VersionTask version, CatalogTasks catalog, FailoverWatch failover) {
+        return new EngineLifecycle.Tasks(version, catalog, failover);
     }
 
     @Bean

@@ -1,5 +1,6 @@
 package io.assent.coordinator.engine;
 
+import io.assent.coordinator.cluster.failover.FailoverWatch;
 import io.assent.coordinator.cluster.membership.ReplicaJoiner;
 import io.assent.coordinator.cluster.scaling.CatalogTasks;
 import io.assent.coordinator.cluster.version.VersionTask;
@@ -41,7 +42,7 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
     private volatile boolean awaitsGrants;
 
     /** The background tasks that need running logs. */
-    record Tasks(VersionTask version, CatalogTasks catalog) {}
+    record Tasks(VersionTask version, CatalogTasks catalog, FailoverWatch failover) {}
 
     EngineLifecycle(
             RaftNode node,
@@ -103,6 +104,7 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
         }
         tasks.version().start();
         tasks.catalog().start();
+        tasks.failover().start();
     }
 
     private Stream<GroupRuntime> runtimes() {
@@ -123,6 +125,7 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
 
     @Override
     public synchronized void stop() {
+        tasks.failover().stop();
         tasks.catalog().close();
         tasks.version().close();
         runtimes().forEach(GroupRuntime::close);

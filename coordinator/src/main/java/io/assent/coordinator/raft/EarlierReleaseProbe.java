@@ -4,16 +4,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.GroupListRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.Context;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
@@ -54,20 +51,13 @@ final class EarlierReleaseProbe {
     }
 
     private boolean servesAdministration(Topology.Peer peer) {
-        NettyChannelBuilder builder =
-                NettyChannelBuilder.forTarget(peer.address()).proxyDetector(address -> null);
-        credentials
-                .tlsConfig()
-                .ifPresentOrElse(
-                        tls -> builder.sslContext(GrpcUtil.buildSslContextForClient(tls)), builder::usePlaintext);
-        ManagedChannel channel = builder.build();
-        try {
+        try (PeerConnection connection = PeerConnection.to(peer.address(), credentials)) {
             RaftRpcRequestProto.Builder header = RaftRpcRequestProto.newBuilder()
                     .setRequestorId(ClientId.randomId().toByteString())
                     .setReplyId(RaftPeerId.valueOf(peer.node()).toByteString())
                     .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(GroupIds.idOf(0)));
             // A deadline of the call that is being checked must not end the probe, whose result other calls share.
-            Context.ROOT.run(() -> AdminProtocolServiceGrpc.newBlockingStub(channel)
+            Context.ROOT.run(() -> AdminProtocolServiceGrpc.newBlockingStub(connection.channel())
                     .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .groupList(GroupListRequestProto.newBuilder()
                             .setRpcRequest(header)
@@ -75,8 +65,6 @@ final class EarlierReleaseProbe {
             return true;
         } catch (StatusRuntimeException e) {
             return false;
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

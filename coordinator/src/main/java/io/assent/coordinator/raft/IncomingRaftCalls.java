@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 final class IncomingRaftCalls implements ServerInterceptor {
 
+    /** Ends the description of the status for a group that this node has not opened. */
+    static final String NOT_OPEN = " is not open on this node";
+
     private static final Logger LOG = LoggerFactory.getLogger(IncomingRaftCalls.class);
     private static final long LOG_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -111,7 +114,7 @@ final class IncomingRaftCalls implements ServerInterceptor {
             GroupLog log = groups.get(message.group());
             // Until the group is open, its incarnation is unknown, and a snapshot chunk would fail the start.
             if (log == null || log.division() == null) {
-                close(Status.UNAVAILABLE.withDescription("Group " + message.group() + " is not open on this node"));
+                close(Status.UNAVAILABLE.withDescription("Group " + message.group() + NOT_OPEN));
                 return;
             }
             String reason = findObjection(message, log.incarnation());

@@ -173,16 +173,20 @@ final class LeaderCrashDetector {
                 == needed;
     }
 
-    private static boolean confirms(RaftServer.Division division, RaftPeerId replica) {
-        var poll = RequestVoteRequestProto.newBuilder()
+    /** Returns a request that asks a replica whether it has lost the leader of a term. */
+    static RequestVoteRequestProto poll(RaftServer.Division division, RaftPeerId replica, long term) {
+        return RequestVoteRequestProto.newBuilder()
                 .setServerRequest(header(division, division.getId(), replica).setCallId(POLL))
-                .setCandidateTerm(division.getInfo().getCurrentTerm())
+                .setCandidateTerm(term)
                 .setPreVote(true)
                 .build();
+    }
+
+    private static boolean confirms(RaftServer.Division division, RaftPeerId replica) {
         try {
             return division.getRaftServer()
                     .getServerRpc()
-                    .requestVote(poll)
+                    .requestVote(poll(division, replica, division.getInfo().getCurrentTerm()))
                     .getServerReply()
                     .getSuccess();
         } catch (IOException | RuntimeException e) {

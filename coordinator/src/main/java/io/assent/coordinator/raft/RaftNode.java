@@ -105,6 +105,10 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         return topology;
     }
 
+    PeerCredentials credentials() {
+        return credentials;
+    }
+
     /** Returns the id of this node's replicas. */
     public String replica() {
         return localReplica.id();

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -32,6 +33,8 @@ final class RatisInternals {
             method(load("server.impl.RaftServerImpl"), "startAsPeer", RaftPeerRole.class);
     private static final Field LOG_STORAGE = field(SegmentedRaftLog.class, "storage", RaftStorage.class);
     private static final Field CLIENT_FACTORY = field(PeerProxyMap.class, "createProxy", CheckedFunction.class);
+    private static final Field KNOWN_PEERS = field(PeerProxyMap.class, "peers", Map.class);
+    private static final Field KNOWN_PEER = field(load("util.PeerProxyMap$PeerAndProxy"), "peer", RaftPeer.class);
     private static final List<Field> CLIENT_STUBS = stubsOf(load("grpc.server.GrpcServerProtocolClient"));
     private static final Field CHUNK_DATA = field(FileChunkProto.class, "data_", ByteString.class);
 
@@ -68,6 +71,16 @@ final class RatisInternals {
             return client;
         };
         ReflectionUtils.setField(CLIENT_FACTORY, proxies, intercepting);
+    }
+
+    /** Returns the address to which the server sends a member's requests. It may differ from the member's own. */
+    static String addressOf(RaftServer server, RaftPeer member) {
+        Object proxies = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
+        Object known = ((Map<?, ?>) Objects.requireNonNull(ReflectionUtils.getField(KNOWN_PEERS, proxies)))
+                .get(member.getId());
+        return known != null && ReflectionUtils.getField(KNOWN_PEER, known) instanceof RaftPeer peer
+                ? peer.getAddress()
+                : member.getAddress();
     }
 
     /** Releases the data of a chunk, which is otherwise immutable. */

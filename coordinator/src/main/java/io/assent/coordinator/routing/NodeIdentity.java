@@ -1,5 +1,6 @@
 package io.assent.coordinator.routing;
 
+import io.assent.coordinator.leader.PeerProbes;
 import io.assent.protocol.AcceptorId;
 import java.util.HashMap;
 import java.util.List;
@@ -14,8 +15,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node the node id
  * @param groups the groups that the node hosts
+ * @param probes the results of the node's probes by target; earlier releases send none
  */
-public record NodeIdentity(@Nullable String node, @Nullable List<Group> groups) {
+public record NodeIdentity(
+        @Nullable String node,
+        @Nullable List<Group> groups,
+        @Nullable Map<String, PeerProbes.Result> probes) {
 
     /**
      * The node's acceptor for one group.

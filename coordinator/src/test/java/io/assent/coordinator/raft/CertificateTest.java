@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -93,6 +94,26 @@ class CertificateTest {
             GrpcTlsConfig ofNode =
                     new PeerCredentials(tls, List::of).tlsConfig().orElseThrow();
             assertThatThrownBy(() -> listGroups(cluster, ofNode)).hasMessageContaining("serves only replication");
+        }
+    }
+
+    @Test
+    void aProbeDetectsAnUntrustedCertificateWhileOpenConnectionsStillReplicate() throws Exception {
+        SslBundle trusted = selfSigned("trusted");
+        Tls tls = Tls.of("assent.raft.ssl-bundle", trusted);
+        try (LogCluster cluster = new LogCluster(directory, 3, 1, Map.of(), tls).startAll()) {
+            int leader = cluster.pinLeader(0);
+            VoteProbe probe =
+                    new VoteProbes(cluster.node(leader).raft()).probes().get("n" + (leader % 3 + 1));
+            assertThat(VoteProbeTest.resultOf(probe).cause()).isNull();
+
+            tls.renew(SslBundle.of(SslStoreBundle.of(
+                    selfSigned("unknown").getStores().getKeyStore(),
+                    PASSWORD,
+                    trusted.getStores().getTrustStore())));
+
+            assertThat(VoteProbeTest.resultOf(probe).cause()).isEqualTo("TLS");
+            cluster.commit(0, Records.founded());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.assent.coordinator.paxos.network;
 
+import io.assent.coordinator.leader.PeerProbes;
 import io.assent.coordinator.paxos.network.AcceptorJson.Calls;
 import io.assent.coordinator.paxos.network.AcceptorJson.Replies;
 import io.assent.coordinator.routing.BufferedRequest;
@@ -59,11 +60,14 @@ final class AcceptorController {
     private final ClusterLayout layout;
     private final HostedAcceptors localAcceptors;
     private final AcceptorsByGroup acceptors;
+    private final PeerProbes probes;
 
-    AcceptorController(ClusterLayout layout, HostedAcceptors localAcceptors, AcceptorsByGroup acceptors) {
+    AcceptorController(
+            ClusterLayout layout, HostedAcceptors localAcceptors, AcceptorsByGroup acceptors, PeerProbes probes) {
         this.layout = layout;
         this.localAcceptors = localAcceptors;
         this.acceptors = acceptors;
+        this.probes = probes;
     }
 
     // Requests from participants
@@ -179,14 +183,15 @@ final class AcceptorController {
     /**
      * Returns the identity of this node's acceptors. For each hosted group, it contains the incarnation of the storage
      * ({@code null} until it is open), the replicas that have had data, and what the log knows of each replica's
-     * acceptor.
+     * acceptor. It also carries the results of this node's probes.
      */
     @Hidden
     @GetMapping(ApiPaths.ACCEPTOR)
     NodeIdentity identity() {
         return new NodeIdentity(
                 layout.self().id(),
-                localAcceptors.all().stream().map(AcceptorController::identity).toList());
+                localAcceptors.all().stream().map(AcceptorController::identity).toList(),
+                probes.results());
     }
 
     private static NodeIdentity.Group identity(OwnAcceptor acceptor) {

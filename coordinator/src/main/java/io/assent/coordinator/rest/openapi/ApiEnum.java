@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest.openapi;
 
+import io.assent.coordinator.leader.PeerProbes;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
@@ -66,6 +67,11 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
             define(List.of("UP", "DOWN", "UNKNOWN"), "NodeState", "ClusterNode.state"),
             define(List.of("ACTIVE", "DRAINING", "DRAINED", "REMOVING"), "MembershipState", "LayoutNode.state"),
             define(List.of("LEADER", "FOLLOWER", "CANDIDATE", "UNKNOWN"), "ReplicaRole", "ClusterReplica.role"),
+            define(
+                    List.of("POSSIBLE", "BLOCKED", "TOO_FEW_REPLICAS", "UNKNOWN"),
+                    "FailoverState",
+                    "ClusterFailover.state"),
+            define(names(PeerProbes.Cause.values()), "ConnectionFailure", "ClusterFailedConnection.cause"),
             define(List.of("UP", "SLOW", "DOWN", "UNKNOWN"), "EndpointState", "ParticipantsEndpoint.state"),
             define(List.of("CLOSED", "HALF_OPEN", "OPEN"), "BreakerState", "ParticipantsEndpoint.breaker"),
             define(

@@ -65,6 +65,7 @@ public record ClusterView(
      * @param term the highest Raft term observed
      * @param replicas the group's replicas
      * @param version the cluster version whose formats the group uses; null if unknown
+     * @param failover whether the group could elect a successor to its leader; null unless the leader has reported it
      */
     public record Group(
             int id,
@@ -72,13 +73,69 @@ public record ClusterView(
             @Nullable String leader,
             long term,
             List<Replica> replicas,
-            @Nullable Integer version) {
+            @Nullable Integer version,
+            @Nullable Failover failover) {
+
+        /** Creates a group whose ability to fail over is unknown. */
+        public Group(
+                int id,
+                @Nullable String incarnation,
+                @Nullable String leader,
+                long term,
+                List<Replica> replicas,
+                @Nullable Integer version) {
+            this(id, incarnation, leader, term, replicas, version, null);
+        }
 
         /** Creates a group whose cluster version is unknown. */
         public Group(int id, @Nullable String incarnation, @Nullable String leader, long term, List<Replica> replicas) {
             this(id, incarnation, leader, term, replicas, null);
         }
+
+        /**
+         * Returns a copy with the given assessment.
+         *
+         * @since 0.1.0
+         */
+        public Group withFailover(@Nullable Failover assessment) {
+            return new Group(id, incarnation, leader, term, replicas, version, assessment);
+        }
     }
+
+    /**
+     * A leader's assessment of whether the other replicas could elect a successor.
+     *
+     * @since 0.1.0
+     * @param state POSSIBLE, BLOCKED by failed connections, TOO_FEW_REPLICAS if those that respond to the leader are no
+     *     majority without it, or UNKNOWN
+     * @param failedConnections the connections between running replicas that keep failing, even if a failover does not
+     *     need them
+     */
+    public record Failover(String state, List<FailedConnection> failedConnections) {
+
+        /** The other replicas can open the connections that an election needs. */
+        public static final String POSSIBLE = "POSSIBLE";
+
+        /** Enough replicas are running, but failed connections could prevent an election. */
+        public static final String BLOCKED = "BLOCKED";
+
+        /** The replicas that respond to the leader are no majority without it. */
+        public static final String TOO_FEW_REPLICAS = "TOO_FEW_REPLICAS";
+
+        /** A result is missing or unconfirmed, or a node runs an earlier release. */
+        public static final String UNKNOWN = "UNKNOWN";
+    }
+
+    /**
+     * A direction in which one node cannot open new Raft connections to another.
+     *
+     * @since 0.1.0
+     * @param from the id of the connecting node
+     * @param to the id of the other node
+     * @param cause UNRESOLVED, UNREACHABLE, TIMEOUT, TLS or REJECTED
+     * @param detail a description of the latest failure
+     */
+    public record FailedConnection(String from, String to, String cause, String detail) {}
 
     /**
      * A replica of a Raft group.

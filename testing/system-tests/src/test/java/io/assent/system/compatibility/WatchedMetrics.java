@@ -44,6 +44,9 @@ final class WatchedMetrics {
     /** The prefix of metrics that exist only in a service with actions. {@code H2ActionTest} verifies them. */
     private static final String ACTIONS = "assent_participant_actions";
 
+    /** These exist only after a leader's first assessment, or during a fault. {@code BlockedFailoverIT} verifies them. */
+    private static final Set<String> FAILOVER = Set.of("assent_failover", "assent_raft_connection_failing");
+
     private WatchedMetrics() {}
 
     /** Returns the names that the alerts and the dashboard query from servers without TLS and without actions. */
@@ -61,6 +64,7 @@ final class WatchedMetrics {
                     .filter(metric -> !OPERATORS.contains(metric.group(1)))
                     .filter(metric -> !metric.group(1).equals(CERTIFICATE_EXPIRY))
                     .filter(metric -> !metric.group(1).startsWith(ACTIONS))
+                    .filter(metric -> !FAILOVER.contains(metric.group(1)))
                     .forEach(metric -> add(metric, names));
         }
         return names;
