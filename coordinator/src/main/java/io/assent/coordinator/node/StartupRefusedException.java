@@ -15,6 +15,12 @@ public final class StartupRefusedException extends RuntimeException {
                     + " rejoins as a new replica. If there are no other nodes, or they do not form a majority, restore"
                     + " a backup with assent.cluster.restore instead.";
 
+    /** Follows any other advice to join, which cannot work without a majority. */
+    public static final String WITHOUT_MAJORITY =
+            "A node can join only while a majority of the nodes runs with its data. If a majority has lost its data,"
+                    + " run \"assent backup create --allow-local\" against a survivor, and restore that backup with"
+                    + " assent.cluster.restore.";
+
     private final String action;
 
     /**

@@ -118,7 +118,7 @@ final class StatusLogger {
         } else if (++checksWithoutLeader == PATIENCE) {
             LOG.warn(
                     "No leader has been elected. Check that a majority of the nodes is running and that they can reach"
-                            + " each other's Raft addresses: groups={}",
+                            + " each other's Raft addresses. If a majority has lost its data, restore a backup: groups={}",
                     leaderless);
         }
     }

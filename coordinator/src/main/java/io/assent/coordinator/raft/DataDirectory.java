@@ -199,7 +199,7 @@ final class DataDirectory implements AutoCloseable {
             throw new StartupRefusedException(
                     "The data in " + root + " needs catalog " + content.catalog()
                             + ", but the file \"catalog\" is missing or older, and no other node has sent it.",
-                    "Start the other nodes, set assent.cluster.join to the URL of one, and restart this node. If there is no other node, restore a backup.");
+                    "Start the other nodes, set assent.cluster.join to the URL of one, and restart this node. If they do not form a majority, restore a backup.");
         }
         Set<Integer> marked = new TreeSet<>(content.groups().keySet());
         if (topology.epoch() > 0) {

@@ -296,6 +296,7 @@ final class AttentionRules {
         String which = unreachableNodes.isEmpty()
                 ? "Start the coordinators that GET /v1/cluster reports as DOWN"
                 : "Start " + String.join(", ", unreachableNodes) + " or restore network connectivity";
-        return which + ". No data is lost, and the transaction resumes automatically.";
+        return which
+                + ". The transaction then resumes automatically. If a majority of the nodes has lost its data, run \"assent backup create --allow-local\" and restore that backup instead.";
     }
 }

@@ -8,13 +8,16 @@ import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.StoredVersion;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.LocalClusterView;
 import io.assent.coordinator.routing.NodeClient;
+import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.wire.ApiPaths;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,12 +59,13 @@ public final class ReplicaJoiner {
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(10);
 
     private static final String RETRY_ACTION =
-            "Check GET /v1/cluster on another node. The group needs a leader, which requires a majority of its"
-                    + " replicas without this one. Then restart this node to resume joining.";
+            "Check the other nodes with \"assent status\", and restart this node to resume joining. "
+                    + StartupRefusedException.WITHOUT_MAJORITY;
 
     private static final String REJOIN_ACTION =
             "If a volume is not mounted, mount it. If the data is lost, set assent.cluster.join to the URL of another"
-                    + " node and restart this node. It then joins as a new replica.";
+                    + " node and restart this node. It then joins as a new replica. "
+                    + StartupRefusedException.WITHOUT_MAJORITY;
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -213,7 +218,7 @@ public final class ReplicaJoiner {
             }
             throw new StartupRefusedException(
                     "This node could not " + (request.leaving ? "remove its previous replica from" : "join") + " group "
-                            + request.group + ": " + request.blocker + ".",
+                            + request.group + ": " + request.blockers() + ".",
                     RETRY_ACTION,
                     e);
         }
@@ -226,7 +231,11 @@ public final class ReplicaJoiner {
         private final BooleanSupplier admitted;
         private final byte[] body;
         private Iterator<String> urls = List.<String>of().iterator();
-        private String blocker = "no request has been sent";
+
+        /** Why the latest request to each node has failed, by URL. */
+        private final Map<String, String> blockers = new LinkedHashMap<>();
+
+        private boolean advisedRestore;
 
         MembersRequest(Log log, @Nullable String replica, BooleanSupplier admitted) {
             this.group = log.state().group();
@@ -245,22 +254,59 @@ public final class ReplicaJoiner {
             String url = urls.next();
             try {
                 MembersForm response = post(url);
-                if (persistPrecondition(response)) {
+                if (persistPrecondition(url, response)) {
                     response = post(url);
                 }
                 if (response.obstacle() == null) {
                     return response;
                 }
-                recordBlocker(response.obstacle());
+                recordBlocker(url, response.obstacle());
             } catch (CompletionException e) {
                 // The leader may be this node, or another that is still joining. Its HTTP port is then closed.
                 if (admitted.getAsBoolean()) {
                     return null;
                 }
-                recordBlocker(url + " did not respond successfully: "
-                        + Optional.ofNullable(e.getCause()).orElse(e));
+                recordFailure(url, Optional.ofNullable(e.getCause()).orElse(e));
             }
-            throw new IOException(blocker);
+            throw new IOException(blockers());
+        }
+
+        /** A node without a leader holds the request until it times out, so its view of the group must tell why. */
+        private void recordFailure(String url, Throwable failure) {
+            List<ClusterView.Replica> replicas = replicasSeenBy(url);
+            List<String> responding = replicas.stream()
+                    .filter(replica -> !replica.role().equals(LocalClusterView.UNKNOWN))
+                    .map(ClusterView.Replica::node)
+                    .toList();
+            if (replicas.isEmpty()
+                    || replicas.stream().anyMatch(replica -> replica.role().equals(Log.Role.LEADER.name()))) {
+                recordBlocker(url, url + " did not respond successfully: " + failure);
+            } else if (2 * responding.size() > replicas.size()) {
+                recordBlocker(url, "the group has no leader");
+            } else {
+                recordBlocker(
+                        url,
+                        "the group has no majority, because only " + responding + " of its " + replicas.size()
+                                + " replicas respond");
+                if (!advisedRestore) {
+                    advisedRestore = true;
+                    LOG.warn(
+                            "Group {} has no majority. Start its other nodes. {}",
+                            group,
+                            StartupRefusedException.WITHOUT_MAJORITY);
+                }
+            }
+        }
+
+        /** Returns the group's replicas according to a node, or none if that node does not respond. */
+        private List<ClusterView.Replica> replicasSeenBy(String url) {
+            return client.get(url, ApiPaths.CLUSTER)
+                    .thenApply(response -> json.readValue(response, ClusterView.class).groups().stream()
+                            .filter(each -> each.id() == group)
+                            .flatMap(each -> each.replicas().stream())
+                            .toList())
+                    .exceptionally(failure -> List.of())
+                    .join();
         }
 
         /** Sends the request. What this node has persisted goes into the query, which earlier releases ignore. */
@@ -274,7 +320,7 @@ public final class ReplicaJoiner {
         }
 
         /** Persists the cluster version or the grant that the response asks for, and returns whether it did. */
-        private boolean persistPrecondition(MembersForm response) throws IOException {
+        private boolean persistPrecondition(String url, MembersForm response) throws IOException {
             Integer version = response.version();
             if (version != null) {
                 persistVersion(version);
@@ -286,9 +332,11 @@ public final class ReplicaJoiner {
                 return false;
             }
             if (!grants.grant(attempt)) {
-                recordBlocker("this node cannot grant the restore " + attempt + ", because it has granted "
-                        + grants.granted());
-                throw new IOException(blocker);
+                recordBlocker(
+                        url,
+                        "this node cannot grant the restore " + attempt + ", because it has granted "
+                                + grants.granted());
+                throw new IOException(blockers());
             }
             LOG.info("Granted a restore: attempt={}", attempt);
             return true;
@@ -311,11 +359,15 @@ public final class ReplicaJoiner {
             }
         }
 
-        private void recordBlocker(String current) {
-            if (!current.equals(blocker)) {
-                blocker = current;
-                LOG.info("Waiting for a membership change: group={} reason={}", group, blocker);
+        private void recordBlocker(String url, String reason) {
+            if (!blockers.containsValue(reason)) {
+                LOG.info("Waiting for a membership change: group={} reason={}", group, reason);
             }
+            blockers.put(url, reason);
+        }
+
+        String blockers() {
+            return blockers.values().stream().distinct().collect(Collectors.joining("; "));
         }
     }
 

@@ -91,7 +91,8 @@ public final class CatalogBootstrap {
             throw new StartupRefusedException(
                     "This node has no data, and the other nodes belong to a running cluster.",
                     "If a volume is not mounted, mount it. If this node is new or has lost its data, set"
-                            + " assent.cluster.join to the URL of another node and restart it.");
+                            + " assent.cluster.join to the URL of another node and restart it. "
+                            + StartupRefusedException.WITHOUT_MAJORITY);
         }
         if (layout.catalog().isStored()) {
             checkAndStore(stored, empty);
