@@ -156,9 +156,10 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
     }
 
+    /** A restart reuses the numbers too. The upper bits of {@code UUID_SHORT} are the server's ID and its start time. */
     @Override
     public final String serverOf(Connection connection) throws SQLException {
-        return Sql.text(connection, "SELECT CONCAT_WS(' ', @@hostname, @@port, @@datadir)")
+        return Sql.text(connection, "SELECT CONCAT_WS(' ', @@hostname, @@port, UUID_SHORT() >> 24)")
                 .orElseThrow();
     }
 }
