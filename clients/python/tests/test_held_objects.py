@@ -217,3 +217,12 @@ def test_later_call_is_rejected_if_its_filtering_query_no_longer_finds_the_objec
 ) -> None:
     with pytest.raises(UsageError, match=r"loaded Customer\.\w+ .* Load it in the route"):
         later_call(one(QUERIES["join"][0], counter), [SETTLE])
+
+
+@pytest.mark.parametrize("loading", ["selectin and", "joined and", "lazy and", "criteria", "selectin"])
+def test_options_still_apply_if_an_earlier_call_has_changed_the_column_that_selected_the_object(
+    later_call: LaterCall, counter: Counter, loading: str
+) -> None:
+    query, amounts = QUERIES[loading]
+    rename = "update py_customer set name = 'Ann' where id = '{id}'"
+    assert later_call(one(query.where(Customer.name.is_(None)), counter), [*CHANGES, rename]) == [16, amounts]

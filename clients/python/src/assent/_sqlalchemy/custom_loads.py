@@ -7,10 +7,9 @@ reveals it. A later call of a held branch therefore repeats such a query.
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
-from weakref import WeakKeyDictionary
 
-from sqlalchemy import event
-from sqlalchemy.orm import InstanceState, LoaderCriteriaOption, Mapper, MapperProperty, QueryContext, Session
+from sqlalchemy import Select, event, select
+from sqlalchemy.orm import InstanceState, Load, LoaderCriteriaOption, Mapper, MapperProperty, QueryContext, Session
 
 from .._scopes.context import request_header
 from .orm_changes import branch_sessions
@@ -38,16 +37,36 @@ class CustomLoad:
 
     def repeat(self, session: Session) -> None:
         """Loads the expired attributes of the objects that the query still returns."""
+        self._execute(session, self.statement)
+
+    def repeat_for(self, session: Session, state: InstanceState[Any], key: str) -> None:
+        """Loads an attribute of an object that the query no longer returns, if its options alone describe the value."""
+        if key not in self._keys(state.mapper):
+            options: Collection[Any] = self.criteria
+        elif self._selects(state.mapper) and not any(map(_contains_eager, _steps(self.statement._with_options))):
+            options = self.statement._with_options
+        else:
+            return
+        row = (column == value for column, value in zip(state.mapper.primary_key, state.identity or (), strict=True))
+        self._execute(session, select(state.mapper).where(*row).options(*options))
+
+    def _selects(self, mapper: Mapper[Any]) -> bool:
+        columns = self.statement.column_descriptions if isinstance(self.statement, Select) else []
+        return [(column["type"], column.get("aliased")) for column in columns] == [(mapper.class_, False)]
+
+    def _execute(self, session: Session, statement: Any) -> None:
         options = {**self.execution_options, "populate_existing": False, "yield_per": None}
-        session.execute(self.statement, self.parameters, execution_options=options).unique(id).all()
+        session.execute(statement, self.parameters, execution_options=options).unique(id).all()
 
 
-_loads: WeakKeyDictionary[InstanceState[Any], dict[str, CustomLoad]] = WeakKeyDictionary()
+# An attribute of the state, because a statement can refer to its object, which a weak dictionary would then keep.
+_LOADS = "assent_loads"
 
 
 def custom_loads_of(state: InstanceState[Any]) -> Mapping[str, CustomLoad]:
     """Returns the query that has loaded each customized attribute."""
-    return _loads.get(state, {})
+    loads: dict[str, CustomLoad] = vars(state).get(_LOADS, {})
+    return loads
 
 
 def watch_loads() -> None:
@@ -58,8 +77,8 @@ def watch_loads() -> None:
 
 
 def _forget(state: InstanceState[Any], keys: Collection[str] | None) -> None:
-    if loads := _loads.get(state):
-        _loads[state] = {key: load for key, load in loads.items() if keys is not None and key not in keys}
+    if loads := custom_loads_of(state):
+        vars(state)[_LOADS] = {key: load for key, load in loads.items() if keys is not None and key not in keys}
 
 
 def _record(state: InstanceState[Any], context: object, keys: Collection[str] | None = None) -> None:
@@ -70,18 +89,18 @@ def _record(state: InstanceState[Any], context: object, keys: Collection[str] | 
         _forget(state, None)
     # Library internals: a `QueryContext`, and the loader options of its statement.
     query = context.top_level_context or context
-    if query.refresh_state or (context.session in branch_sessions and state not in _loads):
+    if query.refresh_state or (context.session in branch_sessions and _LOADS not in vars(state)):
         return
     if CustomLoad not in query.attributes:
         query.attributes[CustomLoad] = _describe(query)
     if load := query.attributes[CustomLoad]:
         populated = {key: load for key in load.customized_keys(state) if keys is None or key in keys}
-        _loads.setdefault(state, {}).update(populated)
+        vars(state).setdefault(_LOADS, {}).update(populated)
 
 
 def _describe(query: Any) -> CustomLoad | None:
     options = query.query._with_options
-    properties = {attribute for option in options for attribute in _customized_by(option)}
+    properties = {attribute for step in _steps(options) for attribute in _customized_by(step)}
     criteria = [option for option in options if isinstance(option, LoaderCriteriaOption)]
     if query.query.is_dml or not (properties or criteria):
         return None
@@ -89,11 +108,18 @@ def _describe(query: Any) -> CustomLoad | None:
     return CustomLoad(query.query, query.params, public, properties, criteria)
 
 
-def _customized_by(option: object) -> Iterator[MapperProperty[Any]]:
-    for step in getattr(option, "context", ()):
-        # The first holds the arguments of `and_` and `with_expression`, and the second marks `contains_eager`.
-        if step._extra_criteria or "eager_from_alias" in step.local_opts:
-            yield from (part for part in step.path.path if isinstance(part, MapperProperty))
+def _steps(options: Collection[object]) -> Iterator[Any]:
+    return (step for option in options if isinstance(option, Load) for step in option.context)
+
+
+def _contains_eager(step: Any) -> bool:
+    return "eager_from_alias" in step.local_opts
+
+
+def _customized_by(step: Any) -> Iterator[MapperProperty[Any]]:
+    # The criteria are the arguments of `and_` and `with_expression`.
+    if step._extra_criteria or _contains_eager(step):
+        yield from (part for part in step.path.path if isinstance(part, MapperProperty))
 
 
 def _is_public(name: object) -> bool:

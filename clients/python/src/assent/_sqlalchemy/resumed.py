@@ -44,6 +44,8 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
         for instance, key in attributes:
             state = instance_state(instance)
             attribute = state.mapper.attrs[key]
+            if key not in custom_loads_of(state):
+                load.repeat_for(session, state, key)
             if key in custom_loads_of(state):
                 getattr(instance, key)  # The query may only have set up a lazy loader.
             elif getattr(attribute, "direction", None) is MANYTOONE:
