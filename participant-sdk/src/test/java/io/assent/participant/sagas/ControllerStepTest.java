@@ -101,10 +101,8 @@ class ControllerStepTest extends HotelFixture {
                 "\"password#\":\"cb1467a46bfa54a252e845f7d947b745545dd743b3bcf9126153cc22f81e2421\"",
                 "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f."
                         + "401636bbe8c4ea93abbe4d5e823e3d34aaeb8155201075caebe4809334baa586\"",
-                "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f."
-                        + "401636bbe8c4ea93abbe4d5e823e3d34aaeb8155201075caebe4809334baa586\",\"password##\":[]",
                 "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f.\",\"password##\":["
-                        + "\"a5972be39f9888a214ad8020380f13192d74d6773a36a00c707f422fd5d64dde\",\"other fields\"]",
+                        + "\"401636bbe8c4ea93abbe4d5e823e3d34aaeb8155201075caebe4809334baa586\",\"other fields\"]",
                 "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f.\",\"password##\":[\"other JSON\","
                         + "\"b64deb4498e4ad0cc520a51c193dec50d8353fbc56c3efabb9102537289cce36\"]"
             })
@@ -234,7 +232,7 @@ class ControllerStepTest extends HotelFixture {
         assertThat(wish(saga, "day", DayOfWeek.MONDAY)).containsEntry("day", DayOfWeek.MONDAY);
 
         assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
-                .matches("(?s).*&\\{\"wishes#\":" + HASH + ",\"wishes##\":\\[]}");
+                .matches("(?s).*&\\{\"wishes#\":" + HASH + ",\"wishes##\":\\[\"[0-9a-f]{64}\"]}");
         assertFails("with a different argument", () -> wish(saga, "day", DayOfWeek.FRIDAY));
         assertFails("was not stored", () -> wish(saga, "day", DayOfWeek.MONDAY));
         sagas.cancel(saga.url);

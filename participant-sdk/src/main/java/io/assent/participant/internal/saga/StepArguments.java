@@ -83,14 +83,9 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
             return findIn(stored, DIGEST_MARK).map(json -> {
                 String digest = codec.json().readValue(json, String.class);
                 ValueHashes hashes = new ValueHashes(codec, digest.substring(0, digest.indexOf('.') + 1));
-                Optional<List<String>> fingerprint = findIn(stored, FINGERPRINT_MARK)
-                        .map(array -> List.of(codec.json().readValue(array, String[].class)));
-                if (fingerprint.isEmpty()) {
-                    return digest.equals(hashes.salt() + hashes.earlierDigest(argument));
-                }
-                return fingerprint.get().isEmpty()
-                        ? digest.equals(hashes.salt() + hashes.digest(argument))
-                        : hashes.matches(fingerprint.get(), argument);
+                return findIn(stored, FINGERPRINT_MARK)
+                        .map(array -> hashes.matches(List.of(codec.json().readValue(array, String[].class)), argument))
+                        .orElseGet(() -> digest.equals(hashes.salt() + hashes.earlierDigest(argument)));
             });
         }
     }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationConfig;
@@ -17,6 +18,7 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.AnyGetterWriter;
 import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.std.StdSerializer;
@@ -27,15 +29,20 @@ import tools.jackson.databind.ser.std.StdSerializer;
  */
 final class CanonicalMapper {
 
-    static final JsonMapper INSTANCE = ReadOnceMapper.INSTANCE
-            .rebuild()
-            .annotationIntrospector(
-                    FallbackMapper.INSTANCE.serializationConfig().getAnnotationIntrospector())
-            .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
-            .addModule(new SimpleModule("canonical")
-                    .addSerializer(new SortedElements())
-                    .setSerializerModifier(new OnlyFields()))
-            .build();
+    private static final AnnotationIntrospector DECLARED_FORMATS =
+            FallbackMapper.INSTANCE.serializationConfig().getAnnotationIntrospector();
+
+    private static final AnnotationIntrospector EXACT_TIMES = AnnotationIntrospector.pair(
+            ExactTimeMapper.INSTANCE.serializationConfig().getAnnotationIntrospector(), DECLARED_FORMATS);
+
+    /** Writes times in their declared format, as release 0.0.9 did. */
+    static final JsonMapper INSTANCE = create(DECLARED_FORMATS, new OnlyFields());
+
+    /** Writes times in full. */
+    static final JsonMapper EXACT = create(EXACT_TIMES, new OnlyFields());
+
+    /** Writes times in full, and only the properties that JSON can set. */
+    static final JsonMapper SETTABLE = create(EXACT_TIMES, new OnlySettable());
 
     /**
      * Writes each element of a set without regard to the object IDs that are already assigned, as release 0.0.9 did. If the
@@ -49,6 +56,33 @@ final class CanonicalMapper {
     }
 
     private CanonicalMapper() {}
+
+    private static JsonMapper create(AnnotationIntrospector annotations, ValueSerializerModifier selection) {
+        return ReadOnceMapper.INSTANCE
+                .rebuild()
+                .annotationIntrospector(annotations)
+                .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
+                .addModule(new SimpleModule("canonical")
+                        .addSerializer(new SortedElements())
+                        .setSerializerModifier(selection))
+                .build();
+    }
+
+    private static final class OnlySettable extends ValueSerializerModifier {
+
+        @Override
+        public List<BeanPropertyWriter> changeProperties(
+                SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
+            List<String> computed = bean.get().findProperties().stream()
+                    .filter(property ->
+                            !property.hasField() && !property.hasSetter() && !property.hasConstructorParameter())
+                    .map(BeanPropertyDefinition::getName)
+                    .toList();
+            properties.removeIf(
+                    property -> !(property instanceof AnyGetterWriter) && computed.contains(property.getName()));
+            return properties;
+        }
+    }
 
     /** If every field has a property, the other properties can only be computed. */
     private static final class OnlyFields extends ValueSerializerModifier {

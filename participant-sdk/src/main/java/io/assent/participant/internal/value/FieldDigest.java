@@ -2,6 +2,7 @@ package io.assent.participant.internal.value;
 
 import io.assent.protocol.api.Sha256;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -27,16 +28,20 @@ final class FieldDigest {
     private final JsonMapper json;
 
     /** The digest of each visited object. While an object is being visited, its depth stands in, so that a cycle ends. */
-    private final Map<Object, String> digests = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, String> digests = new IdentityHashMap<>();
 
     private int depth;
+    private boolean skippedField;
 
     private FieldDigest(JsonMapper json) {
         this.json = json;
     }
 
     static String of(@Nullable Object value, JsonMapper json) {
-        return new FieldDigest(json).digest(value);
+        FieldDigest fields = new FieldDigest(json);
+        String digest = fields.digest(value);
+        // An ignored field can hold the data of other properties, as the map of a @JsonAnyGetter does.
+        return fields.skippedField ? digest + CanonicalMapper.SETTABLE.writeValueAsString(value) : digest;
     }
 
     private String digest(@Nullable Object value) {
@@ -84,7 +89,14 @@ final class FieldDigest {
     /** Leaves out the fields that are null, zero or false, because another release may lack them. */
     private List<String> fieldsOf(Object value) {
         List<String> fields = new ArrayList<>();
-        for (Field field : DeepComparison.stateOf(value.getClass())) {
+        List<Field> state = DeepComparison.stateOf(value.getClass());
+        ReflectionUtils.doWithFields(
+                value.getClass(),
+                field -> skippedField = true,
+                field -> !Modifier.isStatic(field.getModifiers())
+                        && DeepComparison.isOpen(field.getDeclaringClass())
+                        && !state.contains(field));
+        for (Field field : state) {
             Object content = ReflectionUtils.getField(field, value);
             boolean unset = content == null || (field.getType().isPrimitive() && DEFAULTS.contains(content.toString()));
             if (!unset) {

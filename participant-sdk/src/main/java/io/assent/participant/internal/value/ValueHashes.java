@@ -13,25 +13,27 @@ import tools.jackson.databind.ObjectWriter;
 /**
  * Computes the hashes by which a step recognizes an argument that it does not store.
  *
- * <p>A value that survives a round trip through JSON has a {@linkplain #fingerprint fingerprint}, which stands for the
- * comparison of {@link JsonCodec#isSame}. Any other value is known only by its {@linkplain #digest digest}.
+ * <p>A step compares the {@linkplain #fingerprint fingerprint}. The {@linkplain #digest digest} is for release 0.0.9, and
+ * for the records that it has written.
  *
  * @param salt empty for the digest that releases up to 0.0.8 stored
  */
 public record ValueHashes(JsonCodec codec, String salt) {
 
     /**
-     * Returns a hash of the value's JSON and one of its fields, or nothing if it cannot be restored. The JSON differs if a
-     * getter depends on the time, and the fields if a deployment has renamed one.
+     * Returns a hash of the value's canonical JSON, and one of its fields if it survives a round trip through JSON. The
+     * first can differ in a retry if a getter depends on the time, and the second if a deployment has renamed a field.
      */
     public List<String> fingerprint(@Nullable Object value) {
+        String json = hash(canonicalText(value, CanonicalMapper.EXACT.writer()));
+        return fieldsOf(value).map(fields -> List.of(json, hash(fields))).orElse(List.of(json));
+    }
+
+    private Optional<String> fieldsOf(@Nullable Object value) {
         try {
-            Optional<String> json = codec.writeIfComparable(value);
-            return json.isEmpty()
-                    ? List.of()
-                    : List.of(hash(json.get()), hash(FieldDigest.of(codec.read(json.get()), codec.json())));
+            return codec.writeIfComparable(value).map(json -> FieldDigest.of(codec.read(json), codec.json()));
         } catch (RuntimeException | StackOverflowError e) {
-            return List.of(); // The application's own code cannot build a copy, and need not be able to.
+            return Optional.empty(); // The application's own code cannot build a copy, and need not be able to.
         }
     }
 

@@ -2,6 +2,8 @@ package io.assent.participant.internal.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
 import com.fasterxml.jackson.annotation.JsonIgnore;
@@ -9,11 +11,14 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import java.math.BigDecimal;
 import java.time.LocalDateTime;
+import java.util.Collection;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -143,6 +148,59 @@ class ValueHashesTest {
         assertThat(isRetry(new Before(5), new Renamed(6))).isFalse();
     }
 
+    static class Attributes {
+        @JsonIgnore
+        private final Map<String, Integer> others = new HashMap<>();
+
+        @JsonAnyGetter
+        public Map<String, Integer> getOthers() {
+            return others;
+        }
+
+        @JsonAnySetter
+        public Attributes with(String name, Integer value) {
+            others.put(name, value);
+            return this;
+        }
+    }
+
+    static class Amount {
+        @JsonIgnore
+        private BigDecimal euros = BigDecimal.ZERO;
+
+        public long getCents() {
+            return euros.movePointRight(2).longValueExact();
+        }
+
+        public Amount setCents(long cents) {
+            euros = BigDecimal.valueOf(cents, 2);
+            return this;
+        }
+    }
+
+    @Test
+    void dataInAnIgnoredFieldCountsIfAPropertyShowsIt() {
+        assertThat(isRetry(new Attributes().with("amount", 10), new Attributes().with("amount", 10)))
+                .isTrue();
+        assertThat(isRetry(new Attributes().with("amount", 10), new Attributes().with("amount", 99)))
+                .isFalse();
+        assertThat(isRetry(new Amount().setCents(10), new Amount().setCents(99)))
+                .isFalse();
+    }
+
+    record Loose(Collection<String> tags, Map<String, Object> details) {}
+
+    @Test
+    void sameJsonIsARetryAlthoughOnlyOneValueCanBeRestored() {
+        UUID id = new UUID(1, 2);
+        List<String> up = List.of("a", "b");
+
+        assertThat(isRetry(
+                        new Loose(new LinkedHashSet<>(up), Map.of("id", id.toString())),
+                        new Loose(new LinkedHashSet<>(up.reversed()), Map.of("id", id))))
+                .isTrue();
+    }
+
     private static Order order(int lines, int firstNumber) {
         Order order = new Order();
         for (int i = 0; i < lines; i++) {
@@ -170,7 +228,7 @@ class ValueHashesTest {
 
         assertThat(READS).hasValue(5_000);
         assertThat(digest).isEqualTo(hashes.digest(order(5_000, 0))).isNotEqualTo(hashes.digest(order(5_000, 1)));
-        assertThat(hashes.fingerprint(order)).isEmpty();
+        assertThat(hashes.fingerprint(order)).hasSize(1);
     }
 
     /** Release 0.0.9 has computed the expected value. */
