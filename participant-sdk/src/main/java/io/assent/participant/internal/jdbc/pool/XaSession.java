@@ -67,6 +67,9 @@ public final class XaSession {
     /** The session's server, if the driver could send a cancellation to another. Read for the first branch. */
     private volatile @Nullable String server;
 
+    /** Whether the driver's {@code abort} also ends the session by its number, as MariaDB's does. */
+    private volatile boolean abortSendsKill;
+
     /** The permit of the latest branch. */
     private @Nullable BranchPermit permit;
 
@@ -129,11 +132,21 @@ public final class XaSession {
     /** Gives the session to the branch that is about to begin. */
     public void assignTo(BranchPermit next) throws SQLException {
         if (id == null) {
-            server = engine.serverOf(physical);
+            identifyServer();
             id = engine.lockWaits().sessionOf(physical);
         }
         next.setSession(id, false);
         permit = next;
+    }
+
+    private void identifyServer() {
+        try {
+            server = engine.serverOf(physical);
+            abortSendsKill =
+                    server != null && physical.getMetaData().getDriverName().startsWith("MariaDB");
+        } catch (SQLException e) {
+            LOG.debug("A proxy hides the identity of the server, so cancellations are sent unchecked", e);
+        }
     }
 
     /** Returns the permit of the session's branch. */
@@ -283,6 +296,9 @@ public final class XaSession {
         disconnected = true;
         if (canCancel()) {
             closeQuietly(() -> engine.disconnect(physical));
+        } else if (!abortSendsKill) {
+            closeQuietly(
+                    () -> physical.abort(Runnable::run)); // MySQL's driver would not close before the statement ends.
         }
         terminate();
     }
