@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
@@ -25,9 +26,12 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  */
 final class TenantProbe {
 
+    /** The number of tenants that are remembered for an entry that selects a different one for each request. */
+    private static final int MAX_TENANTS = 1_000;
+
     private final XaPool sessions;
     private final UnitOfWorkTracker units;
-    private final Map<DataSource, String> lastTenants = Collections.synchronizedMap(new WeakHashMap<>());
+    private final Map<DataSource, Set<String>> seenTenants = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The threads that are opening a connection through an entry. */
     private final Map<Thread, Loan> loans = new ConcurrentHashMap<>();
@@ -64,7 +68,16 @@ final class TenantProbe {
             return true;
         }
         String actual = tenantOf(connection);
-        return actual.equals(lastTenants.get(selected)) || actual.equals(probe(selected));
+        Set<String> seen = seenTenants.computeIfAbsent(selected, any -> ConcurrentHashMap.newKeySet());
+        if (seen.contains(actual)) {
+            return true;
+        }
+        String wanted = probe(selected);
+        if (seen.size() >= MAX_TENANTS) {
+            seen.clear();
+        }
+        seen.add(wanted);
+        return wanted.equals(actual);
     }
 
     private String probe(DataSource entry) throws SQLException {
@@ -76,9 +89,7 @@ final class TenantProbe {
                 context;
                 unit;
                 Connection connection = entry.getConnection()) {
-            String tenant = tenantOf(connection);
-            lastTenants.put(entry, tenant);
-            return tenant;
+            return tenantOf(connection);
         }
     }
 
