@@ -92,6 +92,8 @@ class ForwarderTest {
         "503, text/plain, nothing upstream, false",
         "504, application/problem+json, {}, false",
         "404, text/plain, 404 page not found, false",
+        "412, text/plain, Precondition Failed, false",
+        "409, text/plain, http://hotel/assent/v1/sagas/1/compensate, true",
         "403, application/json, {}, false",
         "200, text/html, Under maintenance, false",
         "302, text/plain, Sign in, false",

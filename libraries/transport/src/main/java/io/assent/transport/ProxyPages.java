@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProxyPages {
 
-    /** The bodies of the LRA protocol's 404, in every release: a sentence about the saga, or its state. */
-    private static final Pattern SAGA_NOT_FOUND =
-            Pattern.compile("The saga |(Active|Clos(ing|ed)|Cancel(ling|led)|FailedTo(Close|Cancel))$");
+    /** The plain text of the LRA protocol's errors, in every release: a sentence, a step's link, or a state. */
+    private static final Pattern LRA_ERROR = Pattern.compile("The (saga|outcome of the saga|time limit) |https?://"
+            + "|(Active|Clos(ing|ed)|Cancel(ling|led)|FailedTo(Close|Cancel))$");
 
     private ProxyPages() {}
 
@@ -28,11 +28,8 @@ public final class ProxyPages {
         if (status / 100 == 2 || type.startsWith("application/problem+json")) {
             return false;
         }
-        return switch (status) {
-            case 404 -> !SAGA_NOT_FOUND.matcher(body.strip()).lookingAt();
-            case 409, 412 -> false;
-            default -> true;
-        };
+        boolean lraStatus = status == 404 || status == 409 || status == 412;
+        return !(lraStatus && LRA_ERROR.matcher(body.strip()).lookingAt());
     }
 
     /** Describes a proxy's page for an error message. */

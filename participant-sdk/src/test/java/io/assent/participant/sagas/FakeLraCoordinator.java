@@ -32,6 +32,8 @@ final class FakeLraCoordinator implements AutoCloseable {
 
     static final String SECRET = "the-secret-of-the-stub-coordinator";
 
+    private static final Answer UNKNOWN = new Answer(404, "The saga is unknown.");
+
     private final HttpServer server = HttpServers.onFreePort();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final HttpClient http =
@@ -50,7 +52,7 @@ final class FakeLraCoordinator implements AutoCloseable {
         final Map<String, String> data = new ConcurrentHashMap<>();
         volatile String status = "Active";
 
-        /** If set, the status of every response about the saga, with problem details. */
+        /** If set, the status of every response about the saga. */
         volatile int rejection;
 
         /** If not zero, the status of a strict close. A release without that route responds with 404. */
@@ -130,7 +132,7 @@ final class FakeLraCoordinator implements AutoCloseable {
                 .filter(saga -> SagaContext.of(saga.url).id().equals(path[2]))
                 .findFirst()
                 .map(saga -> saga.rejection != 0
-                        ? Answer.problem(saga.rejection, "Sign in")
+                        ? saga.rejection == 404 ? UNKNOWN : Answer.problem(saga.rejection, "Sign in")
                         : checkReceipts(saga, exchange).orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
                             case "join" -> join(saga, exchange);
                             case "close" -> end(saga, "Closed", "complete", 404);
@@ -142,7 +144,7 @@ final class FakeLraCoordinator implements AutoCloseable {
                             }
                             default -> new Answer(200, saga.status);
                         }))
-                .orElse(new Answer(404, "The saga is unknown."));
+                .orElse(UNKNOWN);
     }
 
     private static Answer join(Lra saga, HttpExchange exchange) {

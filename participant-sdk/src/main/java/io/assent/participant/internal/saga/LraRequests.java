@@ -178,7 +178,7 @@ record LraRequests(TextRequests requests) {
     /** Returns the status of the saga, or empty if the coordinators do not know it. */
     Optional<SagaStatus> status(SagaContext saga) {
         Reply reply = requestStatus(saga, Map.of());
-        return reply.status() == HttpStatus.NOT_FOUND.value()
+        return reply.status() == HttpStatus.NOT_FOUND.value() && !reply.isProblem()
                 ? Optional.empty()
                 : Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga", reply)));
     }
@@ -199,9 +199,11 @@ record LraRequests(TextRequests requests) {
         return reply.status() == HttpStatus.CONFLICT.value();
     }
 
+    /** A coordinator says that in plain text. Problem details report a missing route, and can be a gateway's. */
     private static boolean isTooLate(Reply reply) {
-        return reply.status() == HttpStatus.NOT_FOUND.value()
-                || reply.status() == HttpStatus.PRECONDITION_FAILED.value();
+        return !reply.isProblem()
+                && (reply.status() == HttpStatus.NOT_FOUND.value()
+                        || reply.status() == HttpStatus.PRECONDITION_FAILED.value());
     }
 
     private static String cut(String text, int length) {

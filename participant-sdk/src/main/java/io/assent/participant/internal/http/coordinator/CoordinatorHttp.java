@@ -141,10 +141,7 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         HttpResponse<?> head = received.head();
         int status = head.statusCode();
         if (ProxyPages.isProxyPage(status, header(head, HttpHeaders.CONTENT_TYPE), received.body())) {
-            throw new NoResponseException(
-                    url.getAuthority() + ": " + ProxyPages.describe(status),
-                    duration(header(head, HttpHeaders.RETRY_AFTER)),
-                    null);
+            throw new NoResponseException(url.getAuthority() + ": " + ProxyPages.describe(status), Duration.ZERO, null);
         }
         String text = received.isProblem() ? String.valueOf(problem(received).detail()) : received.body();
         if ((HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
@@ -154,7 +151,8 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
                     duration(header(head, HttpHeaders.RETRY_AFTER)),
                     null);
         }
-        return new Response<>(new TextRequests.Reply(status, text), url(header(head, Headers.LEADER)));
+        return new Response<>(
+                new TextRequests.Reply(status, text, received.isProblem()), url(header(head, Headers.LEADER)));
     }
 
     private record Received(HttpResponse<?> head, String body) {

@@ -24,7 +24,7 @@ public record TextRequests(RequestRouter router, CoordinatorHttp http, Duration 
     public record Request(HttpMethod method, String target, Map<String, String> headers, boolean essential) {}
 
     /** A response that a retry would not change. The body of a problem response is reduced to its detail. */
-    public record Reply(int status, String body) {}
+    public record Reply(int status, String body, boolean isProblem) {}
 
     /**
      * Sends the request until a coordinator serves or rejects it.
