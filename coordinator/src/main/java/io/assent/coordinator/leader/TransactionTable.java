@@ -59,6 +59,7 @@ final class TransactionTable implements LeaderTable {
         private long timerAt;
         private volatile long phaseSince;
         private long commitSince;
+        private boolean timingCommit;
         private boolean unusedLease;
         private final CompactTimeline timeline = new CompactTimeline();
 
@@ -196,9 +197,15 @@ final class TransactionTable implements LeaderTable {
             return length;
         }
 
-        /** Starts timing the commit. An adopted transaction is timed from the creation of its entry instead. */
+        /**
+         * Starts timing the commit, unless a commit pause has already held its request. An adopted transaction is timed
+         * from the creation of its entry instead.
+         */
         void startCommitTimer(long nanos) {
-            commitSince = nanos;
+            if (!timingCommit) {
+                timingCommit = true;
+                commitSince = nanos;
+            }
         }
 
         long commitSince() {

@@ -103,6 +103,20 @@ class LeaderPauseTest {
     }
 
     @Test
+    void commitLatencyIncludesTheTimeForWhichTheRequestWasHeld() {
+        Duration held = LIMIT.dividedBy(2);
+        assertConfirmed(pause(1));
+        decide("a", "c");
+        fixture.advanceTime(held);
+
+        var unused = end(1);
+        fixture.applyAll();
+        fixture.takeSentMessages().forEach(fixture::acknowledge);
+
+        assertThat(fixture.commitLatencies).endsWith(held);
+    }
+
+    @Test
     @Tag("C7")
     void resumesWhenTheTimeLeftInTheFirstGroupHasPassedAlthoughThePauseHadToWait() {
         Duration quarter = LIMIT.dividedBy(4);
