@@ -3,6 +3,7 @@ package io.assent.bank;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.MessageSourceResolvable;
@@ -10,6 +11,7 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
+import org.springframework.http.converter.HttpMessageNotReadableException;
 import org.springframework.validation.FieldError;
 import org.springframework.validation.ObjectError;
 import org.springframework.validation.method.ParameterValidationResult;
@@ -18,6 +20,8 @@ import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.WebRequest;
 import org.springframework.web.method.annotation.HandlerMethodValidationException;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DatabindException;
 
 /** Converts validation failures to problem details that list every invalid field. */
 @RestControllerAdvice
@@ -44,6 +48,22 @@ class ValidationAdvice extends ResponseEntityExceptionHandler {
                 .flatMap(ValidationAdvice::toInvalidFields)
                 .toList();
         return handleExceptionInternal(failure, withErrors(failure.getBody(), fields), headers, status, request);
+    }
+
+    /** Names the field whose value has the wrong type or form. Malformed JSON has no such field. */
+    @Override
+    protected @Nullable ResponseEntity<Object> handleHttpMessageNotReadable(
+            HttpMessageNotReadableException failure, HttpHeaders headers, HttpStatusCode status, WebRequest request) {
+        if (!(failure.getCause() instanceof DatabindException invalid)
+                || invalid.getPath().isEmpty()) {
+            return super.handleHttpMessageNotReadable(failure, headers, status, request);
+        }
+        String field = invalid.getPath().stream()
+                .map(JacksonException.Reference::getPropertyName)
+                .collect(Collectors.joining("."));
+        List<InvalidField> fields = List.of(new InvalidField(field, "has an invalid type or format"));
+        return handleExceptionInternal(
+                failure, withErrors(ProblemDetail.forStatus(status), fields), headers, status, request);
     }
 
     private static ProblemDetail withErrors(ProblemDetail problem, List<InvalidField> fields) {

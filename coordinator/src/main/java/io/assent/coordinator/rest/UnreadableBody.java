@@ -6,6 +6,7 @@ import io.assent.protocol.api.ProblemType;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.InputCoercionException;
 import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
@@ -25,6 +26,16 @@ final class UnreadableBody {
         }
         if (cause instanceof MismatchedInputException mismatch) {
             return ofField(path(mismatch), "must be " + expected(mismatch));
+        }
+        // The parser raises these two, although the syntax of the body is correct.
+        if (cause instanceof InputCoercionException overflow) {
+            return ofField(path(overflow), "is out of range");
+        }
+        if (cause instanceof StreamReadException read
+                && read.getOriginalMessage().startsWith("Duplicate ")) {
+            return ofField(
+                    path(read),
+                    "has a duplicate key: " + read.getOriginalMessage().replaceFirst("^[^\"]*", ""));
         }
         String where = cause instanceof StreamReadException malformed
                 ? "is not valid JSON: line " + malformed.getLocation().getLineNr() + ", column "
