@@ -12,7 +12,9 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.HashMap;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -160,8 +162,10 @@ record CoordinatedRunner(
     }
 
     private TransactionId begin(TransactionSettings settings, @Nullable IdempotencyKey key) {
+        Map<String, @Nullable String> labels =
+                settings.labels().isEmpty() ? null : new HashMap<String, @Nullable String>(settings.labels());
         BeginRequest request = new BeginRequest(
-                settings.protocol().name(), settings.timeout().toString(), settings.name(), initiator, null);
+                settings.protocol().name(), settings.timeout().toString(), settings.name(), initiator, labels);
         return key == null
                 ? coordinators.begin(request, Deadline.in(settings.timeout()))
                 : new KeyedTransactions(coordinators).begin(request, key, settings.timeout());

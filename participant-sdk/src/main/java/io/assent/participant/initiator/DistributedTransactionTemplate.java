@@ -71,6 +71,18 @@ public final class DistributedTransactionTemplate {
         return with(name, settings.protocol(), settings.timeout(), settings.propagation(), settings.repeatableCalls());
     }
 
+    /**
+     * Returns a template that gives its transactions this {@linkplain DistributedTransactional#labels label}, in
+     * addition to those with other names.
+     *
+     * @param value the value, or null or a blank text for no label
+     * @throws IllegalArgumentException if the name is invalid, or there are more than 15 labels
+     * @since 0.1.0
+     */
+    public DistributedTransactionTemplate withLabel(String name, @Nullable String value) {
+        return new DistributedTransactionTemplate(transactions, settings.withLabel(name, value), key);
+    }
+
     /** Returns a template that uses the given propagation behavior. */
     public DistributedTransactionTemplate withPropagation(Propagation propagation) {
         return with(settings.name(), settings.protocol(), settings.timeout(), propagation, settings.repeatableCalls());
@@ -107,7 +119,14 @@ public final class DistributedTransactionTemplate {
             String name, Protocol protocol, Duration timeout, Propagation propagation, boolean repeatableCalls) {
         return new DistributedTransactionTemplate(
                 transactions,
-                new TransactionSettings(name, protocol, timeout, propagation, repeatableCalls, settings.rollbackOn()),
+                new TransactionSettings(
+                        name,
+                        protocol,
+                        timeout,
+                        propagation,
+                        repeatableCalls,
+                        settings.rollbackOn(),
+                        settings.labels()),
                 key);
     }
 

@@ -55,6 +55,18 @@ public @interface DistributedTransactional {
     /** A human-readable transaction name of at most 128 characters. Defaults to the class and method name. */
     String name() default "";
 
+    /**
+     * Up to 15 labels by which operators find the transaction, each a name and a SpEL expression, such as {@code
+     * "order=#order.id"}. A null or blank result means no label, and a result is truncated to 256 characters. Applies
+     * only if this method begins the transaction.
+     *
+     * <p>The coordinators store the values as plain text. With an {@link #idempotencyKey}, every retry must have the
+     * same labels, or it is rejected like a retry with another name or timeout.
+     *
+     * @since 0.1.0
+     */
+    String[] labels() default {};
+
     /** The propagation behavior, which determines how an existing transaction is treated. */
     Propagation propagation() default Propagation.REQUIRED;
 

@@ -11,10 +11,12 @@ import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Sha256;
 import io.assent.protocol.api.TransactionView;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
@@ -51,7 +53,7 @@ record KeyedTransactions(CoordinatorClient coordinators) {
                         plain.timeout(),
                         plain.name(),
                         plain.initiator(),
-                        Map.of(FINGERPRINT_LABEL, hash(fingerprint)));
+                        withFingerprint(plain.labels(), fingerprint));
         String prefix = hash(plain.initiator() + "\n" + key.value()) + "-";
         Deadline waitUntil = Deadline.in(timeout.plus(GRACE));
         for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
@@ -68,6 +70,13 @@ record KeyedTransactions(CoordinatorClient coordinators) {
         }
         throw new CannotCreateTransactionException("All " + MAX_ATTEMPTS + " attempts with this idempotency key have"
                 + " aborted, and none has committed. Fix the cause, then retry with a new key.");
+    }
+
+    private static Map<String, @Nullable String> withFingerprint(
+            @Nullable Map<String, @Nullable String> labels, String fingerprint) {
+        Map<String, @Nullable String> all = labels == null ? new HashMap<>() : new HashMap<>(labels);
+        all.put(FINGERPRINT_LABEL, hash(fingerprint));
+        return all;
     }
 
     private TransactionView awaitOutcome(TransactionId id, TransactionView first, Deadline until) {

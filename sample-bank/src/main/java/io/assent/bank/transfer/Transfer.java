@@ -8,6 +8,7 @@ import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Pattern;
+import jakarta.validation.constraints.Size;
 import java.math.BigDecimal;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param amount a positive amount with at most two decimal places
  * @param protocol the commit protocol, or null for {@code TWO_PHASE}
  * @param repeat how many times the transaction moves the amount, each time with requests of its own, or null for once
+ * @param reference the client's name for the transfer, which becomes a label of its transaction, or null
  */
 record Transfer(
         @NotNull @Valid BankAccount from,
@@ -29,7 +31,8 @@ record Transfer(
         BigDecimal amount,
 
         @Nullable Protocol protocol,
-        @Min(1) @Max(100) @Nullable Integer repeat) {
+        @Min(1) @Max(100) @Nullable Integer repeat,
+        @Size(max = 256) @Nullable String reference) {
 
     int times() {
         return repeat == null ? 1 : repeat;

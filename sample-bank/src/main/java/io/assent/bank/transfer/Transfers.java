@@ -57,6 +57,7 @@ class Transfers {
         TransactionId transaction;
         try {
             transaction = template.withProtocol(protocol)
+                    .withLabel("reference", transfer.reference())
                     .withIdempotencyKey(key, key == null ? null : fingerprint(transfer))
                     .execute(context -> run(orderedSteps(transfer), context));
         } catch (TransactionAlreadyCommittedException earlier) {

@@ -55,7 +55,7 @@ final class DemoScenario {
         List<URI> urls = cluster.coordinators().stream().map(Server::url).toList();
         this.coordinators = new RestCoordinatorClient(urls, null, Duration.ofSeconds(2), Duration.ofSeconds(10));
         this.scripted = new ScriptedTransfers(coordinators, protocol);
-        this.load = new TransferLoad(cluster.banks(), List.of(protocol));
+        this.load = new TransferLoad(cluster.banks(), List.of(protocol)).withReferences();
     }
 
     /** Runs the scenario, which leaves the banks stopped, and returns whether every check passed. */

@@ -15,16 +15,23 @@ import org.springframework.expression.Expression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
 
-/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}, or in the key of a saga or a step. */
+/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}, in a label, or in the key of a saga or a step. */
 public final class IdempotencyKeyExpression {
 
     private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
 
+    private final String subject;
     private final Expression expression;
     private final Method method;
 
     /** Parses an expression over the parameters of the method. */
     public IdempotencyKeyExpression(String text, Method method) {
+        this("key", text, method);
+    }
+
+    /** Parses an expression that error messages call by another noun. */
+    public IdempotencyKeyExpression(String subject, String text, Method method) {
+        this.subject = subject;
         this.expression = new SpelExpressionParser().parseExpression(text);
         this.method = method;
     }
@@ -68,7 +75,7 @@ public final class IdempotencyKeyExpression {
     }
 
     private IllegalStateException invalid(String problem) {
-        return new IllegalStateException("The key \"" + expression.getExpressionString() + "\" of "
+        return new IllegalStateException("The " + subject + " \"" + expression.getExpressionString() + "\" of "
                 + ClassUtils.getQualifiedMethodName(method) + " " + problem + ".");
     }
 }

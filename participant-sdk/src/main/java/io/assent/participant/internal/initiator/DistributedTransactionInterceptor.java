@@ -40,7 +40,10 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
     private final MethodCache<AnnotatedMethod> methods = new MethodCache<>(this::read);
 
     private record AnnotatedMethod(
-            TransactionSettings settings, @Nullable IdempotencyKeyExpression key, TransactionalInvoker invoker) {}
+            TransactionSettings settings,
+            @Nullable IdempotencyKeyExpression key,
+            @Nullable LabelExpressions labels,
+            TransactionalInvoker invoker) {}
 
     /** Creates the advice, which obtains the transactions when a method is first called. */
     public DistributedTransactionInterceptor(
@@ -56,13 +59,15 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         AnnotatedMethod method = methods.get(invocation);
         IdempotencyKey key = method.key() == null ? null : method.key().evaluate(invocation);
+        TransactionSettings settings =
+                method.labels() == null ? method.settings() : method.labels().addTo(method.settings(), invocation);
         DistributedTransactions.Work<@Nullable Object> work = context -> method.invoker()
                 .invoke(invocation, () -> requireFinished(invocation.proceed(), method.settings(), context));
         if (invocation.getMethod().getReturnType() == void.class) {
-            transactions.get().runWithoutResult(method.settings(), key, work);
+            transactions.get().runWithoutResult(settings, key, work);
             return null;
         }
-        return transactions.get().run(method.settings(), key, work);
+        return transactions.get().run(settings, key, work);
     }
 
     private AnnotatedMethod read(MethodInvocation invocation) {
@@ -88,6 +93,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                 annotation.idempotencyKey().isEmpty()
                         ? null
                         : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific),
+                annotation.labels().length == 0 ? null : LabelExpressions.parse(annotation.labels(), specific),
                 spring.invoker(
                         new RollbackOnlyBridge(name, ClassUtils.getQualifiedMethodName(specific, type)),
                         TransactionDefinition.withDefaults(),

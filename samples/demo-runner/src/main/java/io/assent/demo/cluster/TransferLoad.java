@@ -49,6 +49,8 @@ public final class TransferLoad {
     private final AtomicInteger inProgress = new AtomicInteger();
     private final Pace pace = new Pace();
     private final ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
+    private final AtomicInteger lastReference = new AtomicInteger();
+    private boolean labelled;
 
     /** Creates a load in which each transfer uses one of the protocols, chosen at random. */
     public TransferLoad(List<Server> banks, List<Protocol> protocols) {
@@ -70,6 +72,12 @@ public final class TransferLoad {
         this.banks = banks;
         this.throttle = throttle;
         this.protocols = protocols;
+    }
+
+    /** Gives each transfer a reference, by which the console finds it. Call this before {@link #start}. */
+    public TransferLoad withReferences() {
+        labelled = true;
+        return this;
     }
 
     public static String account(int number) {
@@ -126,6 +134,9 @@ public final class TransferLoad {
                 "to", reference(to, another(payer, ACCOUNTS, random)),
                 "amount", BigDecimal.valueOf(1 + random.nextInt(MAX_CENTS), 2),
                 "protocol", protocols.get(random.nextInt(protocols.size())).name()));
+        if (labelled) {
+            body.put("reference", "invoice-" + lastReference.incrementAndGet());
+        }
         if (repeat > 1) {
             body.put("repeat", repeat);
         }

@@ -62,6 +62,10 @@ final class IdLeases {
         if (Protocol.PAXOS_COMMIT.name().equals(request.protocol())) {
             return Optional.empty();
         }
+        // Labels usually differ in each transaction, and their kinds would displace those that can use leases.
+        if (request.labels() != null) {
+            return Optional.empty();
+        }
         long now = clock.getAsLong();
         if (now - suspendedUntil < 0) {
             return Optional.empty();

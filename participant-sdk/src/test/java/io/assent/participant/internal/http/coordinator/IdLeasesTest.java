@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -116,12 +117,13 @@ class IdLeasesTest implements IdLeases.Requests {
     }
 
     @Test
-    void nothingIsLeasedAtALowRateOrForPaxosCommit() {
+    void nothingIsLeasedAtALowRateForPaxosCommitOrWithLabels() {
         for (int second = 0; second < 3; second++) {
             beginForASecond(ORDER, LeasePool.MIN_RATE / 2);
         }
         for (int second = 0; second < 3; second++) {
             beginForASecond(new BeginRequest("PAXOS_COMMIT", null, null, null, null), 200);
+            beginForASecond(new BeginRequest("TWO_PHASE", null, null, null, Map.of("order", "17")), 200);
         }
 
         assertThat(leaseRequests).hasValue(0);
