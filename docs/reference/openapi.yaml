@@ -307,6 +307,11 @@ paths:
         description: The exact initiator name
         schema:
           type: string
+      - name: cause
+        in: query
+        description: "The exact cause of an abort, such as `stock: 409`"
+        schema:
+          type: string
       - name: label
         in: query
         description: A label in the form key:value. Can be specified several times.
@@ -1049,6 +1054,8 @@ paths:
         The body is optional. List the branches from the `Assent-Branch` response headers in `branches`. The coordinator sends ABORT to each immediately, even if it is not enlisted, so that it releases its locks. Invalid entries are skipped.
 
         For a caller without the role `INITIATOR`, the entries of other participants are skipped too. Its response has the outcome and the code of the reason, but no branches, name, labels or message.
+
+        An operator's abort has the reason `OPERATOR`, whose message names the operator. It lists no branches, and its response has all details. It is refused if the transaction has already aborted for another reason.
       operationId: abortTransaction
       parameters:
       - name: id
@@ -1175,9 +1182,12 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
       x-problems:
-        invalid-request: The message exceeds its limit.
+        invalid-request: "The message exceeds its limit, or an operator's name is\
+          \ missing or wrong."
         not-found: The ID was never issued.
         already-committed: The transaction committed.
+        transaction-aborted: "The caller is an operator, and the transaction has aborted\
+          \ for another reason."
         expired: The transaction is no longer retained.
         overloaded: A queue is full.
         no-quorum: No leader is available.
@@ -5845,6 +5855,19 @@ components:
           - "null"
           description: "whether the transaction is the victim of a deadlock, which\
             \ then becomes the abort reason"
+        operator:
+          type:
+          - boolean
+          - "null"
+          description: "whether the caller aborts as an operator, which requires the\
+            \ role OPERATOR; assumed if the request has a name, or if the caller is\
+            \ neither an initiator nor a participant"
+        by:
+          type:
+          - string
+          - "null"
+          description: the operator's name; required unless the operator has a credential
+            of their own
     SagaActionRequest:
       type: object
       properties:

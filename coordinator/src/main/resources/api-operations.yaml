@@ -103,6 +103,10 @@ POST /v1/transactions/{id}/abort:
 
     For a caller without the role `INITIATOR`, the entries of other participants are skipped too. Its response has the
     outcome and the code of the reason, but no branches, name, labels or message.
+
+
+    An operator's abort has the reason `OPERATOR`, whose message names the operator. It lists no branches, and its
+    response has all details. It is refused if the transaction has already aborted for another reason.
   responses:
     "200":
       description: The transaction aborted, now or earlier.
@@ -113,9 +117,10 @@ POST /v1/transactions/{id}/abort:
         transaction may still commit. Retry the request.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
   x-problems:
-    invalid-request: The message exceeds its limit.
+    invalid-request: The message exceeds its limit, or an operator's name is missing or wrong.
     not-found: The ID was never issued.
     already-committed: The transaction committed.
+    transaction-aborted: The caller is an operator, and the transaction has aborted for another reason.
     expired: The transaction is no longer retained.
     overloaded: A queue is full.
     no-quorum: No leader is available.
@@ -281,6 +286,7 @@ GET /v1/transactions:
     - {name: participant, in: query, description: The ID of a participant that has a branch}
     - {name: name, in: query, description: The exact transaction name}
     - {name: initiator, in: query, description: The exact initiator name}
+    - {name: cause, in: query, description: "The exact cause of an abort, such as `stock: 409`"}
     - name: label
       in: query
       description: A label in the form key:value. Can be specified several times.

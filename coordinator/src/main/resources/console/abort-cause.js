@@ -11,6 +11,7 @@ const CODES = new Map([
   ["BRANCH_MISMATCH", "The commit request listed different branches"],
   ["COORDINATOR_LOST", "The leader failed before the decision"],
   ["PRESUMED", "The leader had no record of the transaction"],
+  ["OPERATOR", "An operator aborted the transaction"],
   ["DEADLOCK", "The transaction was the victim of a deadlock"],
 ]);
 

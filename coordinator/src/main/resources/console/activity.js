@@ -89,13 +89,18 @@ function renderAbortCauses({ abortReasons, abortCauses }) {
   const sum = counts => counts.reduce((total, { count }) => total + count, 0);
   const top = abortCauses.slice(0, MAX_ABORT_CAUSES);
   const others = sum(abortReasons) - sum(top);
-  const causes = others > 0 ? [...top, { cause: "Other", count: others }] : top;
+  const causes = others > 0 ? [...top, { cause: "Other", count: others, query: { state: "ABORTED" } }] : top;
   const largest = Math.max(...causes.map(({ count }) => count));
-  const renderCause = ({ cause, count }) =>
+  const renderCause = ({ cause, count, query = { cause } }) =>
     h(
       "li",
       { "data-key": cause },
-      h("div", { class: "heading" }, h("code", {}, cause), h("strong", {}, count.toLocaleString("en"))),
+      h(
+        "div",
+        { class: "heading" },
+        h("a", { href: `#/transactions?${new URLSearchParams(query)}` }, h("code", {}, cause)),
+        h("strong", {}, count.toLocaleString("en")),
+      ),
       h("div", { class: "bar", style: { width: `${(100 * count) / largest}%` } }),
       h("div", { class: "secondary" }, describeAbortCause(cause)),
     );

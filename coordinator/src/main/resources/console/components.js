@@ -1,7 +1,10 @@
 /** Components that several pages share. */
 
+import { isAbortable } from "./abort.js";
 import { h } from "./dom.js";
 import { isResolvable } from "./resolution.js";
+
+const MAX_NAME_LENGTH = 40;
 
 /** Each tone has an icon, so that it does not depend on colour alone. */
 const ICONS = { good: "✓", bad: "✕", warn: "!", neutral: "·" };
@@ -94,7 +97,21 @@ export function renderTable(columns, records, renderButtons) {
 
 /** Links to a transaction or saga. Shows only the end of the ID, because the IDs of one cluster share a prefix. */
 export function renderRecordLink(page, id, name) {
-  return h("a", { href: `#/${page}/${id}` }, name, " ", h("span", { class: "id", title: id }, `…${id.slice(-8)}`));
+  return h(
+    "a",
+    { href: `#/${page}/${id}` },
+    h("span", { title: name }, shorten(name ?? "", MAX_NAME_LENGTH)),
+    " ",
+    h("span", { class: "id", title: id }, `…${id.slice(-8)}`),
+  );
+}
+
+/** Omits the middle of a long text, because generated names often differ only at their end. */
+export function shorten(text, maxLength) {
+  const characters = [...text];
+  const half = Math.floor(maxLength / 2);
+  const shortened = [...characters.slice(0, half), "…", ...characters.slice(-half)];
+  return characters.length <= maxLength ? text : shortened.join("");
 }
 
 /** Renders the cause and the remedy. Where the remedy names the resolution route, it names the button instead. */
@@ -121,8 +138,20 @@ export function renderResolveButton({ id, name }, branch) {
   );
 }
 
-/** Renders the Resolve button if an operator can resolve a branch of the transaction. */
+export function renderAbortButton({ id, name }) {
+  return h(
+    "button",
+    { type: "button", "data-action": "abort", "data-transaction": id, "data-key": "abort" },
+    "Abort…",
+    h("span", { class: "visually-hidden" }, ` ${name ?? "transaction"} ${id.slice(-8)}`),
+  );
+}
+
+/** Renders the button with which an operator can end a transaction that needs attention, if there is one. */
 export function renderActions(transaction) {
+  if (transaction.attention && isAbortable(transaction)) {
+    return renderAbortButton(transaction);
+  }
   return isResolvable(transaction) && renderResolveButton(transaction, transaction.attention.branch);
 }
 

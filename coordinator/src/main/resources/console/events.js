@@ -1,7 +1,7 @@
 /** Labels for the events of a timeline. */
 
-/** The shortest time between two events that a timeline marks as a pause. */
-export const PAUSE_MILLIS = 1_000;
+/** The shortest time between two events that a timeline marks as an idle gap. */
+export const IDLE_MILLIS = 1_000;
 
 const EVENT_TYPES = {
   BEGUN: ["Started", "neutral"],

@@ -1,7 +1,7 @@
 /** Draws the events of a transaction on a time axis, with one lane for the coordinator and one per participant. */
 
 import { h } from "./dom.js";
-import { describeEvent, PAUSE_MILLIS } from "./events.js";
+import { describeEvent, IDLE_MILLIS } from "./events.js";
 import { formatPreciseDuration, now } from "./time.js";
 
 /**
@@ -23,10 +23,10 @@ const PHASES = {
 };
 
 /** The phase in which a commit pause holds a commit request. Only the event of such a request has a detail. */
-const HELD = ["Held", "working"];
+const HELD = ["Held by a commit pause", "working"];
 
-/** The share of the axis that a shortened pause occupies, relative to all the time outside pauses. */
-const PAUSE_SHARE = 0.3;
+/** The share of the axis that a shortened gap occupies, relative to all the time outside such gaps. */
+const GAP_SHARE = 0.3;
 
 /** Screen readers skip the diagram, because the event list that follows it has the same content. */
 export function renderLanes(apiEvents, inProgress) {
@@ -45,7 +45,7 @@ export function renderLanes(apiEvents, inProgress) {
     { class: "lanes", "aria-hidden": "true" },
     lanes.map(({ branch, laneEvents, phases }) =>
       renderRow(branch === null ? h("strong", {}, "Coordinator") : branch, "lane", [
-        scale.pauses.map(pause => h("div", { class: "pause", style: scale.place(pause) })),
+        scale.idleGaps.map(gap => h("div", { class: "gap", style: scale.place(gap) })),
         phases.map(phase => renderPhase(phase, scale)),
         laneEvents.map(event => renderMarker(event, start, scale)),
       ]),
@@ -54,12 +54,12 @@ export function renderLanes(apiEvents, inProgress) {
       h("span", {}, "0 ms"),
       h("span", {}, formatPreciseDuration(end - start), inProgress && " so far"),
     ]),
-    renderRow(null, "axis", renderLegend(lanes, scale.pauses)),
+    renderRow(null, "axis", renderLegend(lanes, scale.idleGaps)),
   );
 }
 
 /** Names the colours in use, because a short bar has no room for its label. */
-function renderLegend(lanes, pauses) {
+function renderLegend(lanes, idleGaps) {
   const phases = new Set(lanes.flatMap(lane => lane.phases).map(({ phase }) => phase));
   const labelsByClass = new Map();
   for (const [label, className] of [...Object.values(PHASES), HELD].filter(phase => phases.has(phase))) {
@@ -70,7 +70,7 @@ function renderLegend(lanes, pauses) {
     "ul",
     { class: "inline legend" },
     [...labelsByClass].map(([className, labels]) => renderItem(className, labels.join(" / "))),
-    pauses.length > 0 && renderItem("pause", `Pause, not to scale: ${pauses.map(formatLength).join(", ")}`),
+    idleGaps.length > 0 && renderItem("gap", `No events, not to scale: ${idleGaps.map(formatLength).join(", ")}`),
   );
 }
 
@@ -105,22 +105,22 @@ function findPhases(events, timelineEnd) {
 }
 
 /**
- * Maps times to positions on the axis. The scale is linear, except that long pauses are shortened so that a commit of
+ * Maps times to positions on the axis. The scale is linear, except that long gaps are shortened so that a commit of
  * a few milliseconds remains visible next to a wait of several minutes.
  */
 function buildScale(unsortedTimes) {
   const times = [...new Set(unsortedTimes)].sort((a, b) => a - b);
   const gaps = times.slice(1).map((end, index) => ({ start: times[index], end, length: end - times[index] }));
-  const busyMillis = gaps.filter(({ length }) => length < PAUSE_MILLIS).reduce((sum, { length }) => sum + length, 0);
-  const pauseWidth = Math.max(1, busyMillis * PAUSE_SHARE);
-  const pauses = gaps.filter(({ length }) => length >= PAUSE_MILLIS && length > pauseWidth);
+  const busyMillis = gaps.filter(({ length }) => length < IDLE_MILLIS).reduce((sum, { length }) => sum + length, 0);
+  const gapWidth = Math.max(1, busyMillis * GAP_SHARE);
+  const idleGaps = gaps.filter(({ length }) => length >= IDLE_MILLIS && length > gapWidth);
   const offsets = new Map([[times[0], 0]]);
   for (const gap of gaps) {
-    offsets.set(gap.end, offsets.get(gap.start) + (pauses.includes(gap) ? pauseWidth : gap.length));
+    offsets.set(gap.end, offsets.get(gap.start) + (idleGaps.includes(gap) ? gapWidth : gap.length));
   }
   const toPercent = time => (100 * offsets.get(time)) / (offsets.get(times.at(-1)) || 1);
   const place = ({ start, end }) => ({ left: `${toPercent(start)}%`, width: `${toPercent(end) - toPercent(start)}%` });
-  return { pauses, toPercent, place };
+  return { idleGaps, toPercent, place };
 }
 
 function formatLength({ start, end }) {

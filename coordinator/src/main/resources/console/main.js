@@ -1,5 +1,6 @@
 /** Routes to a page, refreshes it periodically, and warns when its data is stale. */
 
+import { openAbortDialog } from "./abort.js";
 import * as actionsPage from "./actions.js";
 import { requestOptional } from "./api.js";
 import * as clusterPage from "./cluster.js";
@@ -42,7 +43,7 @@ let snapshot = { data: null, cluster: {}, loadedAt: 0 };
 let details = { data: null, refreshId: 0 };
 /** The error of the last refresh, or null if it succeeded. */
 let error = null;
-let paused = false;
+let refreshStopped = false;
 /** Prevents the sign-in dialog from reopening after the user has dismissed it. */
 let signInPrompted = false;
 let refreshTimer = 0;
@@ -101,7 +102,7 @@ async function refreshDetails(refreshId) {
 
 function scheduleRefresh() {
   clearTimeout(refreshTimer);
-  if (!paused && !document.hidden && !error?.isUnauthenticated) {
+  if (!refreshStopped && !document.hidden && !error?.isUnauthenticated) {
     refreshTimer = setTimeout(refresh, REFRESH_INTERVAL_MILLIS);
   }
 }
@@ -160,29 +161,32 @@ function renderFreshness() {
     return h("p", {}, "Loading…");
   }
   const updated = `Updated at ${formatTime(loadedAt)}.`;
-  return paused
-    ? h("p", {}, `${updated} Refresh is paused. `, button("resume", "Resume"))
-    : h("p", {}, `${updated} Refreshes every ${REFRESH_INTERVAL_MILLIS / 1000}\u00a0s. `, button("pause", "Pause"));
+  const interval = `${REFRESH_INTERVAL_MILLIS / 1000}\u00a0s`;
+  return refreshStopped
+    ? h("p", {}, `${updated} Refreshing is off. `, button("startRefreshing", "Start refreshing"))
+    : h("p", {}, `${updated} Refreshes every ${interval}. `, button("stopRefreshing", "Stop refreshing"));
+}
+
+function findTransaction(wanted) {
+  return snapshot.data.transactions.find(({ id }) => id === wanted);
 }
 
 /** The click handlers of buttons, by their "data-action" attribute. */
 const ACTIONS = {
   refresh,
-  pause() {
-    paused = true;
+  stopRefreshing() {
+    refreshStopped = true;
     scheduleRefresh();
     render();
   },
-  resume() {
-    paused = false;
+  startRefreshing() {
+    refreshStopped = false;
     void refresh();
   },
   signIn: () => openSignInDialog(dialog),
   close: () => dialog.close(),
-  resolve({ dataset }) {
-    const transaction = snapshot.data.transactions.find(({ id }) => id === dataset.transaction);
-    openResolutionDialog(dialog, transaction, dataset.branch);
-  },
+  abort: ({ dataset }) => openAbortDialog(dialog, findTransaction(dataset.transaction)),
+  resolve: ({ dataset }) => openResolutionDialog(dialog, findTransaction(dataset.transaction), dataset.branch),
   intervene: ({ dataset }) => openInterventionDialog(dialog, snapshot.data, dataset.intervention, dataset.step),
 };
 
@@ -224,7 +228,9 @@ window.addEventListener("hashchange", () => {
   void refresh().then(focusHeading);
 });
 
-document.addEventListener("visibilitychange", () => (document.hidden ? scheduleRefresh() : paused || refresh()));
+document.addEventListener("visibilitychange", () =>
+  document.hidden ? scheduleRefresh() : refreshStopped || refresh(),
+);
 
 function highlightCurrentLink() {
   const [, name = ""] = location.hash.split(/[/?]/);

@@ -4,13 +4,24 @@ import { h } from "./dom.js";
 
 const AGES = { PT30S: "30 seconds", PT5M: "5 minutes", PT1H: "1 hour", P1D: "1 day" };
 
+/** On a narrow screen, the form starts collapsed, so that the results are visible. The width is that of console.css. */
+const NARROW = matchMedia("(max-width: 55rem)");
+
+NARROW.addEventListener("change", () => document.querySelector(".filters")?.toggleAttribute("open", !NARROW.matches));
+
 /** The form is keyed by the query, so that input survives a refresh and is reset by a different search. */
 export function renderSearchForm(query, ...fields) {
+  const filters = removeCursor(query);
   return h(
-    "form",
-    { class: "card search", role: "search", "data-action": "search", "data-key": `search ${removeCursor(query)}` },
-    fields,
-    h("button", { class: "primary" }, "Search"),
+    "details",
+    { class: "card filters", open: !NARROW.matches, "data-key": `search ${filters}` },
+    h("summary", {}, `Filters: ${[...filters].map(([name, value]) => `${name} ${value}`).join(", ") || "none"}`),
+    h(
+      "form",
+      { class: "search", role: "search", "data-action": "search" },
+      fields,
+      h("button", { class: "primary" }, "Search"),
+    ),
   );
 }
 

@@ -2,7 +2,7 @@
 
 import { renderBadge, renderMissingData } from "./components.js";
 import { h } from "./dom.js";
-import { describeEvent, PAUSE_MILLIS } from "./events.js";
+import { describeEvent, IDLE_MILLIS } from "./events.js";
 import { renderLanes } from "./lanes.js";
 import { formatPreciseDuration, formatTime } from "./time.js";
 
@@ -32,7 +32,7 @@ function mergeIntoSteps(events) {
     const at = Date.parse(event.at);
     const last = steps.at(-1);
     const isSimilar = last && ["type", "detail", "node"].every(field => last[field] === event[field]);
-    if (isSimilar && event.branch && at - last.end < PAUSE_MILLIS) {
+    if (isSimilar && event.branch && at - last.end < IDLE_MILLIS) {
       last.branches.push(event.branch);
       last.end = at;
     } else {
@@ -49,7 +49,7 @@ function renderStep(step, index, steps) {
   const delay = previous ? start - previous.end : 0;
   return h(
     "li",
-    { "data-key": `${type} ${at} ${branches[0] ?? ""}`, class: delay >= PAUSE_MILLIS && "after-pause" },
+    { "data-key": `${type} ${at} ${branches[0] ?? ""}`, class: delay >= IDLE_MILLIS && "after-gap" },
     h(
       "p",
       {},

@@ -8,11 +8,13 @@ import {
   renderBadge,
   renderRecordLink,
   renderTable,
+  shorten,
 } from "./components.js";
 import { h } from "./dom.js";
 import { formatDuration, formatPreciseDuration, now, renderInstant } from "./time.js";
 
 const MAX_PARTICIPANTS = 4;
+const MAX_LABELS_LENGTH = 80;
 
 /** @param showAttention whether to name the problem of each transaction that needs attention */
 export function renderTransactionTable(transactions, showAttention) {
@@ -29,7 +31,7 @@ export function renderTransactionTable(transactions, showAttention) {
 function renderName(transaction) {
   return [
     renderRecordLink("transactions", transaction.id, transaction.name ?? "Transaction"),
-    h("div", { class: "secondary" }, formatLabels(transaction)),
+    h("div", { class: "secondary" }, shorten(formatLabels(transaction), MAX_LABELS_LENGTH)),
   ];
 }
 

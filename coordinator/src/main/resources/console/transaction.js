@@ -1,10 +1,12 @@
 /** The page of one transaction: its state, timeline and branches. */
 
 import { renderAbortReason } from "./abort-cause.js";
+import { isAbortable } from "./abort.js";
 import { request, requestOptional } from "./api.js";
 import {
   formatAttention,
   formatLabels,
+  renderAbortButton,
   renderBadge,
   renderCauseAndRemedy,
   renderMissingData,
@@ -91,6 +93,7 @@ export function render(data) {
     renderMissingData(data),
     transaction.attention && renderAttention(transaction),
     transaction.reason && renderAbortReason(transaction.reason),
+    isAbortable(transaction) && h("p", { class: "buttons", "data-key": "buttons" }, renderAbortButton(transaction)),
     renderTimeline(data.history, isInProgress(transaction)),
     h("h2", {}, "Branches"),
     h(

@@ -59,6 +59,7 @@ function renderForm(query) {
     renderInput(query, "name", "Name", "transfer"),
     renderInput(query, "initiator", "Initiator", "shop"),
     renderInput(query, "label", "Label", "order:17"),
+    renderInput(query, "cause", "Abort cause", "stock: 409"),
     renderAgeSelect(query, "Older than"),
     renderTimeInput(query, "from", "Started from"),
     renderTimeInput(query, "to", "Started before"),

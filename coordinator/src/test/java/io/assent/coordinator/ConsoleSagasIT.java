@@ -185,8 +185,8 @@ class ConsoleSagasIT {
         lra.api()
                 .post(Lra.viewPathOf(trip) + "/settle", "{'step':2,'reason':'Refunded'}", AS_BEN)
                 .expect(200);
-        activate("Pause", "Refresh is paused.");
-        activate("Resume", "FINISHED");
+        activate("Stop refreshing", "Refreshing is off.");
+        activate("Start refreshing", "FINISHED");
         assertThat(step(2)).contains("COMPENSATED", "ben: Refunded");
         assertThat(browser.textOf("h1")).contains("CANCELLED");
     }

@@ -29,9 +29,6 @@ import org.junit.jupiter.api.Test;
 @Tag(FullTierPart.PAGES)
 class RestApiReferenceTest {
 
-    /** Never reported, because resolving a branch does not decide a transaction. */
-    private static final EnumSet<AbortReason.Code> RESERVED_REASONS = EnumSet.of(AbortReason.Code.OPERATOR);
-
     private static final String PROBLEM_SOURCE =
             "libraries/protocol/src/main/java/io/assent/protocol/api/ProblemType.java";
 
@@ -39,7 +36,7 @@ class RestApiReferenceTest {
 
     @BeforeAll
     static void verifyGeneratedTables() throws IOException {
-        Stream<List<String>> reasons = EnumSet.complementOf(RESERVED_REASONS).stream()
+        Stream<List<String>> reasons = Stream.of(AbortReason.Code.values())
                 .map(reason -> List.of(GeneratedPage.code(reason.name()), javadocOf(reason)));
         Stream<List<String>> problems = Stream.of(ProblemType.values())
                 .map(type -> List.of(
@@ -91,7 +88,7 @@ class RestApiReferenceTest {
 
     @Test
     void everyReasonHeaderAndInternalRouteIsDocumented() {
-        Set<AbortReason.Code> reasons = EnumSet.complementOf(RESERVED_REASONS);
+        Set<AbortReason.Code> reasons = EnumSet.allOf(AbortReason.Code.class);
         assertThat(page.names("reason"))
                 .containsExactlyInAnyOrderElementsOf(
                         reasons.stream().map(Enum::name).toList());

@@ -75,7 +75,7 @@ class RouteAccessTest {
             Map.entry("GET /v1/transactions/{id}/events", "INITIATOR OPERATOR VIEWER"),
             Map.entry("POST /v1/transactions/{id}/branches", "INITIATOR PARTICIPANT"),
             Map.entry("POST /v1/transactions/{id}/commit", "INITIATOR"),
-            Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR PARTICIPANT"),
+            Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR PARTICIPANT OPERATOR"),
             Map.entry("POST /v1/transactions/{id}/resolution", "OPERATOR"),
             Map.entry("GET /v1/sagas", "OPERATOR VIEWER"),
             Map.entry("GET /v1/sagas/{id}", "OPERATOR VIEWER"),
@@ -102,7 +102,7 @@ class RouteAccessTest {
             Map.entry("DELETE /v1/pauses/{id}", "PAUSER"),
             Map.entry("POST /v1/cluster/pause", "PAUSER"),
             Map.entry("POST /v1/cluster/resume", "PAUSER"),
-            Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
+            Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT OPERATOR VIEWER"),
             Map.entry("POST /v1/waits", "PARTICIPANT"),
             Map.entry("POST /v1/actions", "PARTICIPANT"),
             Map.entry("GET /v1/waits", "OPERATOR VIEWER"),
@@ -271,7 +271,8 @@ class RouteAccessTest {
             assertThat(lines.lines()).hasSize(3);
             assertThat(refused)
                     .as("%s", role)
-                    .hasSize(Map.of(Role.INITIATOR, 0, Role.PARTICIPANT, 2).getOrDefault(role, 3));
+                    .hasSize(Map.of(Role.INITIATOR, 0, Role.PARTICIPANT, 2, Role.OPERATOR, 2)
+                            .getOrDefault(role, 3));
         }
     }
 

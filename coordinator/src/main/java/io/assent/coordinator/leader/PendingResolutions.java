@@ -4,8 +4,6 @@ import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.LogRecord;
 import java.util.IdentityHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks operators' branch resolutions until their log records are applied, and writes them to the audit log.
@@ -13,9 +11,6 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to the group's event loop. Its size is bounded by the number of records in flight.
  */
 final class PendingResolutions {
-
-    /** A dedicated logger, so that audit entries can be routed to a separate destination. */
-    private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     private final IdentityHashMap<LogRecord, Request.Resolve> pendingByRecord = new IdentityHashMap<>();
     private final StateResponses stateResponses;
@@ -27,25 +22,8 @@ final class PendingResolutions {
     void await(LogRecord record, Request.Resolve request) {
         pendingByRecord.put(record, request);
         if (!(record instanceof LogRecord.HeuristicReported)) { // A heuristic report is audited in its second step.
-            audit(request);
+            AuditLog.resolved(request);
         }
-    }
-
-    static void audit(Request.Resolve request) {
-        AUDIT.info(
-                "An operator resolves a branch: transaction={} branch={} outcome={} by=\"{}\" reason=\"{}\""
-                        + " caller=\"{}\"",
-                request.id(),
-                request.resolution().participant(),
-                request.resolution().outcome(),
-                sanitize(request.resolution().operator()),
-                sanitize(request.resolution().reason()),
-                request.resolution().caller());
-    }
-
-    /** Sanitizes user input so that it cannot forge another log line or another field of this one. */
-    private static String sanitize(String text) {
-        return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+", " ").replace('"', '\'');
     }
 
     /** Adds a resolution to the timeline once its final record has been applied. */

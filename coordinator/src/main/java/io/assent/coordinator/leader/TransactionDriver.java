@@ -155,7 +155,7 @@ final class TransactionDriver {
                 || !aborts.confirm(entry, resolution.participant())) {
             return false;
         }
-        PendingResolutions.audit(request);
+        AuditLog.resolved(request);
         PendingResolutions.addToTimeline(resolution, entry.timeline(), context.now());
         context.settings().archive().add(entry.toView(), entry.timeline()::read);
         request.response().complete(new LeaderResponse.Shown(entry.toView(), false));

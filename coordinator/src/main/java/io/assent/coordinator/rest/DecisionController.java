@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest;
 
+import io.assent.coordinator.leader.AuditLog;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
@@ -20,6 +21,7 @@ import io.assent.protocol.wire.ApiPaths;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -77,7 +79,7 @@ final class DecisionController {
         List<CommitMember> members = branches.readCommitBranches(body.getBranches(), errors);
         errors.throwIfAny();
         return call(
-                new Decision(transaction, Outcome.COMMITTED, members, path, UnaryOperator.identity()),
+                new Decision(transaction, Outcome.COMMITTED, members, path, UnaryOperator.identity(), false),
                 wait,
                 group -> group.commit(transaction, members, await == null ? Group.Await.COMPLETION : await, inline));
     }
@@ -97,6 +99,9 @@ final class DecisionController {
      */
     LeaderCall abortCall(String id, @Nullable AbortRequest body, Caller caller, String path) {
         TransactionId transaction = ids.read(id);
+        if (isOfOperator(body, caller)) {
+            return operatorAbortCall(transaction, body == null ? new AbortRequest(null) : body, caller, path);
+        }
         boolean deadlock = body != null && Boolean.TRUE.equals(body.deadlock());
         AbortReason reason = new AbortReason(
                 deadlock ? AbortReason.Code.DEADLOCK : AbortReason.Code.INITIATOR,
@@ -113,9 +118,35 @@ final class DecisionController {
         UnaryOperator<Transaction> visible =
                 caller.is(Role.INITIATOR) ? UnaryOperator.identity() : Transaction::withoutDetails;
         return call(
-                new Decision(transaction, Outcome.ABORTED, null, path, visible),
+                new Decision(transaction, Outcome.ABORTED, null, path, visible, false),
                 limits.waitDefault(),
                 group -> group.abort(transaction, reason, named));
+    }
+
+    private static boolean isOfOperator(@Nullable AbortRequest body, Caller caller) {
+        return (body != null && (Boolean.TRUE.equals(body.operator()) || body.by() != null))
+                || (!caller.is(Role.INITIATOR) && !caller.is(Role.PARTICIPANT));
+    }
+
+    /** The name is a part of the reason's message, with which it reaches the timeline, the history and the initiator. */
+    private LeaderCall operatorAbortCall(TransactionId transaction, AbortRequest body, Caller caller, String path) {
+        caller.requireToAbortAsOperator();
+        FieldErrors errors = new FieldErrors();
+        String by = errors.operator(body.by(), caller, limits.initiator());
+        String explanation = Objects.requireNonNullElse(body.message(), "");
+        errors.requireLength(explanation, limits.message(), "message");
+        errors.require(body.branches() == null, "branches", "must be omitted by an operator");
+        errors.require(!Boolean.TRUE.equals(body.deadlock()), "deadlock", "must be omitted by an operator");
+        errors.throwIfAny();
+        AbortReason reason = new AbortReason(
+                AbortReason.Code.OPERATOR,
+                null,
+                "Aborted by " + by + (explanation.isBlank() ? "" : ": " + explanation));
+        Decision decision = new Decision(transaction, Outcome.ABORTED, null, path, UnaryOperator.identity(), true);
+        return call(decision, limits.waitDefault(), group -> {
+            AuditLog.abortRequested(transaction, by, explanation, caller.description());
+            return group.abort(transaction, reason, List.of());
+        });
     }
 
     /**
@@ -123,13 +154,15 @@ final class DecisionController {
      *
      * @param members the branches that a commit must consist of, or {@code null}
      * @param visible returns the part of the transaction that the caller may see
+     * @param ofOperator whether an operator requests the abort
      */
     private record Decision(
             TransactionId id,
             Outcome requested,
             @Nullable List<CommitMember> members,
             String path,
-            UnaryOperator<Transaction> visible) {}
+            UnaryOperator<Transaction> visible,
+            boolean ofOperator) {}
 
     private LeaderCall call(
             Decision decision, Duration maxWait, Function<Group, CompletableFuture<LeaderResponse>> submission) {
@@ -166,8 +199,10 @@ final class DecisionController {
     }
 
     private Optional<ResponseEntity<?>> fromResult(Optional<LeaderResponse> result, Decision decision, Group group) {
-        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome = shown -> responses.fromOutcome(
-                decision.requested(), decision.visible().apply(shown.transaction()), group, decision.path());
+        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome = shown -> decision.ofOperator()
+                ? responses.fromOperatorAbort(shown.transaction(), group, decision.path())
+                : responses.fromOutcome(
+                        decision.requested(), decision.visible().apply(shown.transaction()), group, decision.path());
         return result.flatMap(known -> responses.fromResult(known, decision.id(), group, decision.path(), outcome));
     }
 }

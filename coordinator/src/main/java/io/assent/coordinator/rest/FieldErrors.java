@@ -2,6 +2,7 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.AllowedEndpoints;
+import io.assent.coordinator.security.Caller;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -129,6 +130,19 @@ public final class FieldErrors {
     }
 
     /** Adds all errors of another instance. */
+    /** Returns the operator to record. A named caller can act only under its own name; any other must state one. */
+    String operator(@Nullable String by, Caller caller, int maxLength) {
+        String name = caller.name();
+        boolean stated = by != null && !by.isBlank();
+        if (name == null) {
+            require(stated, "by", "is missing");
+            requireLength(by, maxLength, "by");
+            return Objects.requireNonNullElse(by, "");
+        }
+        require(!stated || name.equals(by), "by", "must be \"" + name + "\" (the authenticated caller) or be omitted");
+        return name;
+    }
+
     void addAll(FieldErrors others) {
         errors.addAll(others.errors);
     }

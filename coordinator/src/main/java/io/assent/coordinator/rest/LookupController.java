@@ -6,6 +6,7 @@ import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
+import io.assent.coordinator.security.Role;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
@@ -125,7 +126,9 @@ final class LookupController {
             }
         }
         errors.throwIfAny();
-        queries.forEach(query -> caller.requireToSpeakFor(query.branch()));
+        if (!caller.is(Role.VIEWER) && !caller.is(Role.OPERATOR)) { // These roles may read every transaction.
+            queries.forEach(query -> caller.requireToSpeakFor(query.branch()));
+        }
         return queries;
     }
 

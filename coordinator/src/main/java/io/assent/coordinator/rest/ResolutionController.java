@@ -80,23 +80,10 @@ final class ResolutionController {
         String branch = required(given.branch(), MAX_PARTICIPANT_LENGTH, "branch", errors);
         Outcome outcome = errors.constant(given.outcome(), Outcome.values(), "outcome");
         errors.require(given.outcome() != null, "outcome", "is missing");
-        String by = operator(given.by(), caller, errors);
+        String by = errors.operator(given.by(), caller, limits.initiator());
         String reason = required(given.reason(), limits.message(), "reason", errors);
         errors.throwIfAny();
         return new Group.Resolution(branch, Objects.requireNonNull(outcome), by, reason, caller.description());
-    }
-
-    /** Returns the operator to record. A named caller can act only under its own name; any other must state one. */
-    private String operator(@Nullable String by, Caller caller, FieldErrors errors) {
-        String name = caller.name();
-        if (name == null) {
-            return required(by, limits.initiator(), "by", errors);
-        }
-        errors.require(
-                by == null || by.isBlank() || by.equals(name),
-                "by",
-                "must be \"" + name + "\" (the authenticated caller) or be omitted");
-        return name;
     }
 
     private static String required(@Nullable String text, int maxLength, String field, FieldErrors errors) {

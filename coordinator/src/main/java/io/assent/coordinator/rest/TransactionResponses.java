@@ -225,6 +225,20 @@ final class TransactionResponses {
         return " because of " + reason.code() + (reason.branch() == null ? "" : " at " + reason.branch());
     }
 
+    /** Refuses a transaction that has aborted for another reason, so that an operator does not take that for their doing. */
+    ResponseEntity<?> fromOperatorAbort(Transaction transaction, Group group, String path) {
+        AbortReason reason = transaction.reason();
+        if (transaction.outcome() != Outcome.ABORTED
+                || (reason != null && reason.code() == AbortReason.Code.OPERATOR)) {
+            return fromOutcome(Outcome.ABORTED, transaction, group, path);
+        }
+        Problem decided = Problem.of(
+                ProblemType.TRANSACTION_ABORTED,
+                "The transaction has already aborted" + causeOf(transaction) + ". If a branch still holds locks,"
+                        + " complete it with \"assent prepared-branches\".");
+        return problem(decided.because(Views.reasonOf(transaction)).about(transaction.id()), group, path);
+    }
+
     /** Creates the response to a commit or abort request. Status 202 always means that the outcome is not yet known. */
     ResponseEntity<?> fromOutcome(Outcome requested, Transaction transaction, Group group, String path) {
         if (transaction.outcome() == null || transaction.outcome() == requested) {

@@ -147,8 +147,8 @@ final class AttentionRules {
                                 ? endOfVoting(situation)
                                 : "The coordinator retries the commit until it is acknowledged. If the"
                                         + " participant has a new URL, route the old one to it. If the"
-                                        + " participant is permanently lost, commit its branch if that is still"
-                                        + " prepared in its database, and then apply any missing changes manually. "
+                                        + " participant is permanently lost, commit its branch with"
+                                        + " \"assent prepared-branches\". Apply changes manually only if its database has lost them. "
                                         + resolutionAdvice(situation.transaction())));
     }
 
@@ -161,8 +161,8 @@ final class AttentionRules {
                 participant,
                 participant + " has not confirmed its rollback. If its branch is prepared, it still holds its locks."
                         + (error == null ? "" : " " + error),
-                "Start " + participant + " with the same database, or roll back its branch there if that is still"
-                        + " prepared. This report ends when " + branch.endpoint()
+                "Start " + participant + " with the same database, or roll back its branch with"
+                        + " \"assent prepared-branches\". This report ends when " + branch.endpoint()
                         + " or its fallback responds. If neither"
                         + " will, check that the database no longer lists the branch. "
                         + resolutionAdvice(situation.transaction()));
@@ -174,7 +174,8 @@ final class AttentionRules {
                 ? "Only this participant knows whether the transaction committed. The coordinator retries"
                         + " until it responds."
                 : "Without its vote, the transaction aborts"
-                        + (deadline == 0 ? " at its deadline." : " at " + Instant.ofEpochMilli(deadline) + ".");
+                        + (deadline == 0 ? " at its deadline." : " at " + Instant.ofEpochMilli(deadline) + ".")
+                        + " An operator can abort it sooner.";
     }
 
     private static Attention forgotten(Situation situation, Branch branch, boolean votes) {

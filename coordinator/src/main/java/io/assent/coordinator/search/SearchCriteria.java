@@ -1,5 +1,6 @@
 package io.assent.coordinator.search;
 
+import io.assent.coordinator.leader.AbortCause;
 import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param attention the kinds of problem, one of which the transaction must have
  * @param participant the id of a participant that must have a branch
+ * @param cause the {@link AbortCause} of the transaction
  * @param labels the labels that must all be present
  * @param from the earliest begin time, inclusive, in epoch milliseconds
  * @param to the latest begin time, exclusive, in epoch milliseconds
@@ -29,6 +31,7 @@ record SearchCriteria(
         @Nullable String participant,
         @Nullable String name,
         @Nullable String initiator,
+        @Nullable String cause,
         Map<String, String> labels,
         long from,
         long to,
@@ -56,10 +59,16 @@ record SearchCriteria(
                 && (outcome == null || transaction.outcome() == outcome)
                 && (name == null || Objects.equals(description.name(), name))
                 && (initiator == null || Objects.equals(description.initiator(), initiator))
+                && (cause == null || hasCause(transaction))
                 && (labels.isEmpty() || hasLabels(description.labels()))
                 && (participant == null
                         || transaction.branches().stream()
                                 .anyMatch(branch -> branch.participant().equals(participant)));
+    }
+
+    private boolean hasCause(Transaction transaction) {
+        return transaction.reason() != null
+                && AbortCause.of(transaction.reason(), transaction).equals(cause);
     }
 
     private boolean hasLabels(@Nullable Map<String, String> known) {

@@ -40,7 +40,7 @@ public final class AccessRules {
     private static final List<Rule> RULES = List.of(
             rule(POST, ApiPaths.TRANSACTIONS, INITIATOR),
             rule(POST, ApiPaths.TRANSACTION_COMMIT, INITIATOR),
-            rule(POST, ApiPaths.TRANSACTION_ABORT, INITIATOR, PARTICIPANT),
+            rule(POST, ApiPaths.TRANSACTION_ABORT, INITIATOR, PARTICIPANT, OPERATOR),
             rule(POST, ApiPaths.LEASES, INITIATOR),
             rule(POST, ApiPaths.LEASES_RELEASE, INITIATOR),
             rule(POST, ApiPaths.BATCH, Role.values()), // Each batch item is checked against its own rule.
@@ -48,7 +48,7 @@ public final class AccessRules {
             rule("DELETE", ApiPaths.PAUSE, PAUSER),
             rule(POST, ApiPaths.CLUSTER_PAUSE, PAUSER), // A node forwards these two with the reader's credential.
             rule(POST, ApiPaths.CLUSTER_RESUME, PAUSER),
-            rule(POST, ApiPaths.OUTCOMES_LOOKUP, PARTICIPANT),
+            rule(POST, ApiPaths.OUTCOMES_LOOKUP, PARTICIPANT, OPERATOR, VIEWER),
             rule(POST, ApiPaths.WAITS, PARTICIPANT),
             rule(POST, ApiPaths.ACTIONS, PARTICIPANT),
             rule(POST, ApiPaths.ACCEPTOR_VOTES, PARTICIPANT),

@@ -71,6 +71,17 @@ public record Caller(
     }
 
     /**
+     * Checks that this caller may abort a transaction in the name of an operator.
+     *
+     * @throws AccessRejectedException if it may not
+     */
+    public void requireToAbortAsOperator() {
+        if (!is(Role.OPERATOR)) {
+            throw AccessRejectedException.ofRoles(this, "abort as an operator", Set.of(Role.OPERATOR));
+        }
+    }
+
+    /**
      * Scopes an idempotency key to this caller. A client that guesses another client's key must not obtain the
      * transaction ID, because the ID is sufficient to commit or abort.
      */

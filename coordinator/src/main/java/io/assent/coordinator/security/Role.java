@@ -9,7 +9,7 @@ public enum Role {
      * a transaction whose work it has rolled back, because the initiator may never receive its NO vote.
      */
     PARTICIPANT,
-    /** Has the permissions of a viewer, and also resolves branches, takes backups and transfers leadership. */
+    /** Has the permissions of a viewer, and also aborts transactions, resolves branches, takes backups and transfers leadership. */
     OPERATOR,
     /** Has read-only access to transactions, participants, cluster state and metrics. */
     VIEWER,

@@ -78,7 +78,7 @@ class AttentionRulesTest {
         assertThat(attention).isNotNull();
         assertThat(attention.code()).isEqualTo(Code.WAITS_FOR_ACK);
         assertThat(attention.message()).isEqualTo("b has not acknowledged the commit. " + REFUSED);
-        assertThat(attention.remedy()).contains(URL, "until it is acknowledged", "if that is still prepared");
+        assertThat(attention.remedy()).contains(URL, "until it is acknowledged", "assent prepared-branches");
     }
 
     @Test

@@ -88,6 +88,7 @@ class SearchParameterParserTest {
                 "participant=bank",
                 "name=trans",
                 "initiator=Shop",
+                "cause=TIMEOUT",
                 "label=order:18",
                 "label=order:17&label=shop:b",
                 "from=2026-01-31T11:59:00.001Z",

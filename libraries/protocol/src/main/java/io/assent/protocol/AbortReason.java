@@ -28,7 +28,7 @@ public record AbortReason(
         COORDINATOR_LOST,
         /** The leader that began the transaction no longer has a record of it, so it is presumed aborted. */
         PRESUMED,
-        /** An operator aborted the transaction. The coordinator does not currently report this code. */
+        /** An operator aborted the transaction. The message has the name and the explanation. */
         OPERATOR,
         /** The transaction was chosen as the victim of a deadlock between services. */
         DEADLOCK
