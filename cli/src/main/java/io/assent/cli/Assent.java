@@ -15,10 +15,12 @@ import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.pause.PauseCommand;
+import io.assent.cli.prepared.PreparedBranchesCommand;
 import io.assent.cli.sagas.InterventionCommand;
 import io.assent.cli.sagas.ListSagasCommand;
 import io.assent.cli.sagas.ShowSagaCommand;
 import io.assent.cli.status.StatusCommand;
+import io.assent.cli.transactions.AbortCommand;
 import io.assent.cli.transactions.ListCommand;
 import io.assent.cli.transactions.ResolveCommand;
 import io.assent.cli.transactions.ShowCommand;
@@ -75,9 +77,10 @@ public final class Assent {
                 .addSubcommand(new StatusCommand(options))
                 .addSubcommand(group(
                         "transactions",
-                        "List, show and resolve transactions.",
+                        "List, show, abort and resolve transactions.",
                         new ListCommand(options),
                         new ShowCommand(options),
+                        new AbortCommand(options),
                         new ResolveCommand(options)))
                 .addSubcommand("sagas", sagaCommands(), "saga")
                 .addSubcommand(new DrainCommand(options))
@@ -89,6 +92,7 @@ public final class Assent {
                 .addSubcommand(group(
                         "backup", "Create and verify backups.", new CreateCommand(options), new VerifyCommand(options)))
                 .addSubcommand(new PauseCommand(options))
+                .addSubcommand(new PreparedBranchesCommand(options))
                 .addSubcommand(new LostCommitsCommand(options))
                 .addSubcommand(new DevCommand(options));
         root.getCommandSpec().version("assent " + version()).usageMessage().exitCodeList(ExitCode.meanings());

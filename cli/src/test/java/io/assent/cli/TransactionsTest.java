@@ -3,10 +3,12 @@ package io.assent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.EventsView;
 import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.TransactionsView;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +84,51 @@ class TransactionsTest {
                         .expect(ExitCode.DEGRADED)
                         .err())
                 .contains("n2: Down.", "--cursor=more");
+    }
+
+    @Test
+    void explainsEachCauseOfAttentionOnce() {
+        List<Map<String, Object>> stuck = new ArrayList<>();
+        for (String branch : List.of("bank-b", "stock", "bank-b")) {
+            String remedy = "Start " + branch + ", or resolve or POST /v1/transactions/" + ID + "/resolution.";
+            stuck.add(new HashMap<>(TRANSACTION));
+            stuck.getLast().put("attention", new AttentionView("WAITS_FOR_ACK", null, branch, "No reply.", remedy));
+        }
+        node.respond(
+                "GET /v1/transactions?limit=50&attention=ANY",
+                200,
+                Map.of("transactions", stuck, "missing", List.of()));
+
+        assertThat(node.run("transactions list --attention").expect(ExitCode.OK).out())
+                .contains("WAITS_FOR_ACK at bank-b, 2 transactions: No reply.", "at stock, 1 transaction:")
+                .containsOnlyOnce("Start bank-b, or resolve.");
+    }
+
+    @Test
+    void namesTheIdOfAnExpiredTransaction() {
+        node.respond("GET /v1/transactions/" + ID, 410, Map.of("detail", "Expired.", "transaction", ID));
+
+        assertThat(node.run("transactions show", "0x" + "0".repeat(50))
+                        .expect(ExitCode.REJECTED)
+                        .err())
+                .contains("The ID is " + ID, "assent prepared-branches");
+    }
+
+    @Test
+    void sendsTheLoginNameOnlyIfTheCredentialHasNoNameAndReportsAnUndecidedAbortAsPending() {
+        node.handle("POST /v1/transactions/" + ID + "/abort", exchange -> {
+            if (node.requests.size() == 1) {
+                ScriptedNode.send(exchange, 400, Map.of("errors", List.of(Map.of("field", "by"))));
+            } else {
+                ScriptedNode.send(exchange, 202, TRANSACTION);
+            }
+        });
+
+        node.run("transactions abort --reason stuck", ID).expect(ExitCode.PENDING);
+
+        assertThat(node.requests).hasSize(2);
+        assertThat(node.requests.getFirst()).contains("\"by\":null", "\"operator\":true");
+        assertThat(node.requests.getLast()).contains("\"by\":\"" + System.getProperty("user.name") + '"');
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.assent.cli.client;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Json;
+import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
@@ -11,11 +12,13 @@ public final class ErrorResponseException extends CommandException {
 
     private final int status;
     private final boolean unsupported;
+    private final List<String> invalidFields;
 
-    private ErrorResponseException(int status, boolean unsupported, String message) {
+    private ErrorResponseException(int status, boolean unsupported, List<String> invalidFields, String message) {
         super(exitCodeOf(status), message);
         this.status = status;
         this.unsupported = unsupported;
+        this.invalidFields = invalidFields;
     }
 
     static ErrorResponseException of(String url, Request request, int status, String body) {
@@ -25,6 +28,7 @@ public final class ErrorResponseException extends CommandException {
             return new ErrorResponseException(
                     status,
                     true,
+                    List.of(),
                     url + " or its leader does not support " + request.method() + " " + request.target()
                             + ", so nothing was changed. Check --endpoints, or upgrade the coordinators.");
         }
@@ -32,7 +36,23 @@ public final class ErrorResponseException extends CommandException {
                 ? "The credentials are missing or wrong. Check --secret-file or --cert-file."
                 : problem.path("detail").asString("Check that the URL leads directly to a coordinator.");
         return new ErrorResponseException(
-                status, false, url + " responded with " + status + ": " + withCommands(detail));
+                status,
+                false,
+                problem.path("errors").findValuesAsString("field"),
+                url + " responded with " + status + ": " + withCommands(detail) + expiryAdvice(status, problem));
+    }
+
+    /** Names the ID, because the argument may have been a database's name for a branch. */
+    private static String expiryAdvice(int status, JsonNode problem) {
+        return status == 410 && problem.hasNonNull("transaction")
+                ? " The ID is " + problem.path("transaction").asString("") + ". The transaction needs no abort or"
+                        + " resolution. \"assent prepared-branches\" shows whether a branch still holds locks."
+                : "";
+    }
+
+    /** Returns whether the coordinator has rejected this field of the request. */
+    public boolean isAboutField(String field) {
+        return invalidFields.contains(field);
     }
 
     /** Returns whether the coordinator's release lacks the route. */

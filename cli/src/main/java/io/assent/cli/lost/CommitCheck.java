@@ -93,7 +93,8 @@ final class CommitCheck {
         Set<String> ofCluster = new HashSet<>();
         groups.forEach(group ->
                 ofCluster.addAll(page(group, new Query().add("limit", 1)).incarnations()));
-        List<String> ofDatabase = tables.exists("assent_meta") ? tables.meta("incarnation:%") : List.of();
+        List<String> ofDatabase =
+                tables.session().exists("assent_meta") ? tables.session().meta("incarnation:%") : List.of();
         if (!ofDatabase.isEmpty() && Collections.disjoint(ofCluster, ofDatabase)) {
             throw new CommandException(
                     ExitCode.USAGE,
@@ -142,8 +143,9 @@ final class CommitCheck {
         String last = commits.getLast().position();
         Set<String> prepared = tables.prepared(first, last);
         Set<String> committed = tables.committed(first, last);
-        String horizon =
-                tables.meta("horizon:" + incarnation).stream().findFirst().orElse("");
+        String horizon = tables.session().meta("horizon:" + incarnation).stream()
+                .findFirst()
+                .orElse("");
         for (CommitsView.Commit commit : commits) {
             String position = commit.position();
             if (position.compareTo(horizon) <= 0) {

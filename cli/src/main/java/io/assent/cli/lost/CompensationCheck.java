@@ -39,7 +39,7 @@ final class CompensationCheck {
 
     Result run() throws SQLException {
         List<String> unchecked = new ArrayList<>();
-        if (tables.exists("assent_saga_step") && !checkSteps()) {
+        if (tables.session().exists("assent_saga_step") && !checkSteps()) {
             unchecked.add("Further compensations, because the list is full. Repair these, and run the command again.");
         }
         if (unknown > 0) {

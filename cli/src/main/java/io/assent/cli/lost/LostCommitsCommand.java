@@ -1,18 +1,16 @@
 package io.assent.cli.lost;
 
 import io.assent.cli.database.DatabaseUrl;
-import io.assent.cli.database.PostgresDefaults;
 import io.assent.cli.database.ServerProbe;
+import io.assent.cli.jdbc.DatabaseOptions;
+import io.assent.cli.jdbc.Session;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Printer;
-import io.assent.cli.output.Text;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.CommitsView;
 import io.assent.protocol.wire.IdSyntax;
-import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,19 +48,8 @@ public final class LostCommitsCommand implements Callable<Integer> {
     @Nullable
     String database;
 
-    @Option(
-            names = "--table-schema",
-            paramLabel = "SCHEMA",
-            description = "The schema of the participant's tables. Default: that of the connection.")
-    @Nullable
-    String schema;
-
-    @Option(
-            names = "--driver",
-            paramLabel = "JAR",
-            description = "A jar with the JDBC driver or a plug-in. The option can be repeated."
-                    + " Default: the driver in assent-resolver.jar.")
-    List<Path> drivers = new ArrayList<>();
+    @Mixin
+    private final DatabaseOptions connection = new DatabaseOptions();
 
     @Option(names = "--limit", paramLabel = "N", description = "The page size, from 1 to 5000. Default: 5000.")
     int limit = MAX_LIMIT;
@@ -70,9 +57,6 @@ public final class LostCommitsCommand implements Callable<Integer> {
     @Option(names = "--cursor", description = "The position at which the previous page ended.")
     @Nullable
     String cursor;
-
-    @Mixin
-    final PostgresDefaults defaults = new PostgresDefaults();
 
     private final GlobalOptions options;
 
@@ -89,45 +73,30 @@ public final class LostCommitsCommand implements Callable<Integer> {
         TransactionId.Birth start =
                 cursor == null ? null : CommitsView.birthOf(cursor).orElse(null);
         require(cursor == null || start != null, "--cursor must be the value that the previous page has printed.");
-        DatabaseUrl url = ServerProbe.check(participant, parseUrl());
-        try (Connection connection = DriverLoader.connect(url, drivers, options.requestTimeout())) {
-            ParticipantTables tables = new ParticipantTables(connection, url.driver(), participant, schema);
-            requireOwnPrimary(tables);
-            return print(check(tables, start));
+        DatabaseUrl url = ServerProbe.check(participant, connection.parse(database));
+        try (Session session = connection.connect(url, options.requestTimeout())) {
+            requireOwnPrimary(session);
+            return print(check(new ParticipantTables(session, participant), start));
         } catch (SQLException e) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "The database %s cannot be read (%s). Check --database and --table-schema, and that the user may read the assent_ tables."
-                            .formatted(url, Text.cause(e).lines().findFirst().orElse("")));
-        }
-    }
-
-    private DatabaseUrl parseUrl() {
-        if (database == null) {
-            throw new CommandException(ExitCode.USAGE, "Name the database in --database or ASSENT_DATABASE_URL.");
-        }
-        try {
-            return DatabaseUrl.parse(database, defaults);
-        } catch (IllegalArgumentException e) {
-            throw new CommandException(ExitCode.USAGE, "The database URL " + e.getMessage());
+            throw Session.unreadable(url, e);
         }
     }
 
     /** Any other database would seem to have lost commits. A client that has only sagas stores no participant ID. */
-    private void requireOwnPrimary(ParticipantTables tables) throws SQLException {
+    private void requireOwnPrimary(Session session) throws SQLException {
         require(
-                !tables.isReplica(),
+                !session.isReplica(),
                 "The server is a standby or is read-only, so it may lack commits that are not lost."
                         + " Connect to the primary, or promote this server first.");
-        if (tables.exists("assent_meta")) {
-            List<String> owner = tables.meta("participant");
+        if (session.exists("assent_meta")) {
+            List<String> owner = session.meta("participant");
             require(
                     owner.contains(participant),
                     "The tables belong to %s, not to \"%s\". Correct --participant, --database or --table-schema."
                             .formatted(owner.isEmpty() ? "no participant" : '"' + owner.getFirst() + '"', participant));
         } else {
             require(
-                    tables.exists("assent_saga_step"),
+                    session.exists("assent_saga_step"),
                     "The database has no assent_ tables in this schema. Correct --database or"
                             + " --table-schema. If the backup predates the tables, start the service or resolver first.");
         }

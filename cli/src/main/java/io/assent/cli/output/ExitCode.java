@@ -23,14 +23,15 @@ public enum ExitCode {
     DENIED(5, "The credentials are missing or wrong, or lack the role."),
     REJECTED(
             6,
-            "The change is unsafe or was overridden, the node, transaction or saga is unknown or expired, a"
-                    + " pause was refused or ended too early, or the release lacks the route."),
+            "The change is unsafe or was overridden, the node, transaction or saga is unknown or expired, the"
+                    + " transaction is already decided, a pause was refused or ended too early, or the release lacks the route."),
     PENDING(
             7,
-            "The change was not complete at the timeout, a saga has unfinished callbacks, or a resolution or"
-                    + " settlement awaits a second operator."),
+            "The change was not complete at the timeout, an abort has no outcome yet, a saga has unfinished callbacks,"
+                    + " or a resolution or settlement awaits a second operator."),
     INVALID_BACKUP(8, "A file is damaged or missing, or the groups do not fit together."),
-    LOST(9, "The result is printed, and the database lacks a commit or a compensation.");
+    LOST(9, "The result is printed, and the database lacks a commit or a compensation."),
+    PREPARED(10, "The result is printed, and a listed branch is still prepared or its completion is unconfirmed.");
 
     private final int code;
     private final String meaning;

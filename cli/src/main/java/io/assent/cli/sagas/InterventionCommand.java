@@ -1,8 +1,8 @@
 package io.assent.cli.sagas;
 
-import io.assent.cli.client.Request;
 import io.assent.cli.client.Response;
 import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.options.OperatorOptions;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Printer;
 import io.assent.protocol.api.ConfirmationView;
@@ -12,8 +12,10 @@ import io.assent.protocol.wire.ApiPaths;
 import io.assent.protocol.wire.Urls;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -29,9 +31,8 @@ public abstract class InterventionCommand implements Callable<Integer> {
     @Parameters(paramLabel = "ID", converter = SagaIdConverter.class, description = SagaIdConverter.DESCRIPTION)
     String id = "";
 
-    @Option(names = "--by", paramLabel = "NAME", description = "Your name, unless you have your own credential.")
-    @Nullable
-    String by;
+    @Mixin
+    private final OperatorOptions operator = new OperatorOptions();
 
     private final GlobalOptions options;
 
@@ -40,12 +41,12 @@ public abstract class InterventionCommand implements Callable<Integer> {
     }
 
     final int send(String route, @Nullable Integer step, @Nullable String reason) {
-        return send(route, new SagaActionRequest(step, null, by, reason));
+        return send(route, by -> new SagaActionRequest(step, null, by, reason));
     }
 
-    final int send(String route, SagaActionRequest body) {
+    final int send(String route, Function<@Nullable String, Object> body) {
         Printer printer = options.printer();
-        Response response = options.client().send(Request.change("POST", Urls.expand(route, id), body));
+        Response response = operator.post(options.client(), Urls.expand(route, id), body);
         if (response.status() == AWAITS_CONFIRMATION) {
             ConfirmationView pending = response.as(ConfirmationView.class);
             printer.result(
@@ -129,7 +130,7 @@ public abstract class InterventionCommand implements Callable<Integer> {
 
         @Override
         public Integer call() {
-            return send(ApiPaths.SAGA_SETTLE, new SagaActionRequest(step, result, by, reason));
+            return send(ApiPaths.SAGA_SETTLE, by -> new SagaActionRequest(step, result, by, reason));
         }
     }
 

@@ -15,7 +15,9 @@ import io.assent.protocol.wire.ApiPaths;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -50,8 +52,8 @@ public final class ListCommand implements Callable<Integer> {
     }
 
     private static List<String> lines(TransactionsView found) {
-        Table table = new Table("ID", "STATE", "PROTOCOL", "AGE", "ATTENTION", "PARTICIPANTS", "NAME", "CAUSE");
-        List<String> advice = new ArrayList<>();
+        Table table =
+                new Table("ID", "STATE", "PROTOCOL", "AGE", "ATTENTION", "PARTICIPANTS", "NAME", "CAUSE", "LABELS");
         for (FoundTransactionView each : found.transactions()) {
             AttentionView attention = each.attention();
             table.row(
@@ -64,12 +66,30 @@ public final class ListCommand implements Callable<Integer> {
                     attention == null ? null : attention.code(),
                     each.branches().stream().map(BranchView::participant).toList(),
                     each.name(),
-                    causeOf(each.reason()));
+                    causeOf(each.reason()),
+                    each.labels() == null ? null : each.labels().entrySet());
+        }
+        return Stream.concat(table.lines().stream(), advice(found).stream()).toList();
+    }
+
+    /** Explains each cause once, for its oldest transaction, because one failed participant can block thousands. */
+    private static List<String> advice(TransactionsView found) {
+        Map<String, List<AttentionView>> causes = new LinkedHashMap<>();
+        for (FoundTransactionView each : found.transactions().reversed()) {
+            AttentionView attention = each.attention();
             if (attention != null) {
-                advice.addAll(List.of("", each.id() + ": " + attention.message(), "  " + attention.remedy()));
+                String cause = attention.code() + (attention.branch() == null ? "" : " at " + attention.branch());
+                causes.computeIfAbsent(cause, any -> new ArrayList<>()).add(attention);
             }
         }
-        return Stream.concat(table.lines().stream(), advice.stream()).toList();
+        List<String> lines = new ArrayList<>();
+        causes.forEach((cause, affected) -> lines.addAll(List.of(
+                "",
+                cause
+                        + (affected.size() == 1 ? ", 1 transaction: " : ", " + affected.size() + " transactions: ")
+                        + affected.getFirst().message(),
+                "  " + affected.getFirst().remedy().replaceAll(" or POST /v1/transactions/\\w+/resolution", ""))));
+        return lines;
     }
 
     /** A coordinator of an earlier release reports only the code. */

@@ -1,8 +1,8 @@
 package io.assent.cli.transactions;
 
-import io.assent.cli.client.Request;
 import io.assent.cli.client.Response;
 import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.options.OperatorOptions;
 import io.assent.cli.output.ExitCode;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.ResolutionRequest;
@@ -11,8 +11,8 @@ import io.assent.protocol.wire.ApiPaths;
 import io.assent.protocol.wire.Urls;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -39,12 +39,8 @@ public final class ResolveCommand implements Callable<Integer> {
     @Option(names = "--reason", required = true, description = "An explanation for the audit log.")
     String reason = "";
 
-    @Option(
-            names = "--by",
-            paramLabel = "NAME",
-            description = "Your name. Required unless you have your own credential.")
-    @Nullable
-    String by;
+    @Mixin
+    private final OperatorOptions operator = new OperatorOptions();
 
     private final GlobalOptions options;
 
@@ -54,9 +50,10 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ResolutionRequest body = new ResolutionRequest(branch, outcome, by, reason);
-        Response response =
-                options.client().send(Request.change("POST", Urls.expand(ApiPaths.TRANSACTION_RESOLUTION, id), body));
+        Response response = operator.post(
+                options.client(),
+                Urls.expand(ApiPaths.TRANSACTION_RESOLUTION, id),
+                by -> new ResolutionRequest(branch, outcome, by, reason));
         if (response.status() == AWAITS_CONFIRMATION) {
             ConfirmationView pending = response.as(ConfirmationView.class);
             options.printer()

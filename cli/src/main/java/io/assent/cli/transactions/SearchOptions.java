@@ -44,6 +44,10 @@ final class SearchOptions {
     @Nullable
     String initiator;
 
+    @Option(names = "--cause", description = "The complete cause of an abort, such as 'stock: 409'.")
+    @Nullable
+    String cause;
+
     @Option(names = "--label", paramLabel = "NAME:VALUE", description = "A label. The option can be repeated.")
     List<String> labels = new ArrayList<>();
 
@@ -71,6 +75,7 @@ final class SearchOptions {
                 .add("participant", participant)
                 .add("name", name)
                 .add("initiator", initiator)
+                .add("cause", cause)
                 .add("from", from)
                 .add("to", to)
                 .add("olderThan", olderThan);

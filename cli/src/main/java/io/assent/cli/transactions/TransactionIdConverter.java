@@ -15,9 +15,10 @@ import picocli.CommandLine.TypeConversionException;
  * Accepts a transaction ID, or the name under which a database lists one of the transaction's prepared branches. The
  * result is always an ID, so that an argument cannot alter the path or the query of a request.
  */
-final class TransactionIdConverter implements ITypeConverter<String> {
+public final class TransactionIdConverter implements ITypeConverter<String> {
 
-    static final String DESCRIPTION = "The transaction ID, or a database's name for one of its prepared branches.";
+    public static final String DESCRIPTION =
+            "The transaction ID, or a database's name for one of its prepared branches.";
 
     /** A way to write an XID. The pattern's group has the 25 bytes of the ID. */
     private record Notation(String pattern, Function<String, byte[]> decoder) {}

@@ -1,4 +1,4 @@
-/** The commands that list, show and resolve transactions. */
+/** The commands that list, show, abort and resolve transactions. */
 @NullMarked
 package io.assent.cli.transactions;
 

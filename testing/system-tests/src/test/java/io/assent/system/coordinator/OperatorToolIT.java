@@ -101,7 +101,7 @@ class OperatorToolIT {
         assertThat(assent(PENDING, "sagas cancel --by anna --reason lost " + saga))
                 .containsPattern("/lost +COMPENSATING +COMPENSATE");
         assertThat(assent(OK, "sagas list --phase ENDING")).containsPattern("CANCELLING .* trip");
-        assertThat(assent(OK, "sagas settle --step 1 --by anna --reason refunded " + saga))
+        assertThat(assent(OK, "sagas settle --step 1 --reason refunded " + saga))
                 .containsPattern("State +CANCELLED");
     }
 

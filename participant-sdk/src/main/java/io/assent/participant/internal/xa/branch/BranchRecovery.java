@@ -250,7 +250,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                         + " or earlier and holds its locks. No coordinator in assent.coordinators recognizes its"
                         + " transaction, so it will not be completed automatically. Check that the coordinators are"
                         + " running and belong to the right cluster. If the original cluster is permanently lost,"
-                        + " complete the branch manually as described in the runbook.");
+                        + " complete the branch with \"assent prepared-branches\", as described in the runbook.");
     }
 
     private void lookUp() {

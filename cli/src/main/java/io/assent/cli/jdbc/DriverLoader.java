@@ -1,4 +1,4 @@
-package io.assent.cli.lost;
+package io.assent.cli.jdbc;
 
 import io.assent.cli.database.DatabaseUrl;
 import io.assent.cli.database.Driver;

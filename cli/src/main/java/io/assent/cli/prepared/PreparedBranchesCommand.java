@@ -1,0 +1,148 @@
+package io.assent.cli.prepared;
+
+import io.assent.cli.database.DatabaseUrl;
+import io.assent.cli.database.ServerProbe;
+import io.assent.cli.jdbc.DatabaseOptions;
+import io.assent.cli.jdbc.Session;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.CommandException;
+import io.assent.cli.output.ExitCode;
+import io.assent.cli.output.Printer;
+import io.assent.cli.transactions.TransactionIdConverter;
+import io.assent.protocol.TransactionId;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code assent prepared-branches}. */
+@Command(
+        name = "prepared-branches",
+        description = "List the branches that stay prepared in participants' databases, and complete them.",
+        footer = "Without --complete, --commit and --roll-back, the command only reads. The services may be running or"
+                + " stopped. It exits with 10 if a listed branch remains.")
+public final class PreparedBranchesCommand implements Callable<Integer> {
+
+    @Option(
+            names = "--database",
+            paramLabel = "URL",
+            description =
+                    "The URL of a primary PostgreSQL, MySQL or MariaDB database, as for assent dev. The option can"
+                            + " be repeated. Default: the URLs in ASSENT_DATABASE_URL, separated by spaces.")
+    List<String> databases = new ArrayList<>();
+
+    /** Exists only to bind the variable. */
+    @Option(names = "--default-databases", hidden = true, defaultValue = "${env:ASSENT_DATABASE_URL}")
+    @Nullable
+    String defaultDatabases;
+
+    @Option(names = "--complete", description = "Commit or roll back every branch whose outcome is final.")
+    boolean complete;
+
+    @Option(
+            names = "--commit",
+            paramLabel = "ID",
+            converter = TransactionIdConverter.class,
+            description = "Commit the branches of an expired transaction. The option can be repeated.")
+    List<String> commits = new ArrayList<>();
+
+    @Option(
+            names = {"--roll-back", "--rollback"},
+            paramLabel = "ID",
+            converter = TransactionIdConverter.class,
+            description = "Roll back the branches of an expired transaction. The option can be repeated.")
+    List<String> rollbacks = new ArrayList<>();
+
+    @Option(
+            names = "--force",
+            description = "Accept a --commit or --roll-back that the other databases do not support. It never overrides"
+                    + " an outcome.")
+    boolean force;
+
+    @Option(
+            names = "--cluster-lost",
+            description =
+                    "Treat another cluster's transactions as expired. Unsafe unless that cluster is permanently gone.")
+    boolean clusterLost;
+
+    @Mixin
+    private final DatabaseOptions connection = new DatabaseOptions();
+
+    private final GlobalOptions options;
+
+    public PreparedBranchesCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() {
+        require(Collections.disjoint(commits, rollbacks), "--commit and --roll-back name the same transaction.");
+        require(!force || !commits.isEmpty() || !rollbacks.isEmpty(), "--force needs --commit or --roll-back.");
+        List<DatabaseUrl> urls = urls();
+        List<Session> sessions = new ArrayList<>();
+        try {
+            List<ParticipantDatabase> participants = new ArrayList<>();
+            for (DatabaseUrl url : urls) {
+                ParticipantDatabase database = open(ServerProbe.check(url.database(), url), sessions);
+                require(
+                        participants.stream()
+                                .noneMatch(other -> other.participant().equals(database.participant())),
+                        "Two databases belong to \"" + database.participant() + "\". Name only the one that it uses.");
+                participants.add(database);
+            }
+            return run(participants);
+        } finally {
+            sessions.forEach(Session::close);
+        }
+    }
+
+    private List<DatabaseUrl> urls() {
+        if (!databases.isEmpty()) {
+            return databases.stream().map(connection::parse).toList();
+        }
+        if (defaultDatabases == null) {
+            return List.of(connection.parse(null));
+        }
+        // The password in a JDBC URL may contain a space.
+        return List.of(defaultDatabases.strip().split("\\s+(?=[\\w:+]+://)", -1)).stream()
+                .map(connection::parse)
+                .toList();
+    }
+
+    private ParticipantDatabase open(DatabaseUrl url, List<Session> sessions) {
+        try {
+            Session session = connection.connect(url, options.requestTimeout());
+            sessions.add(session);
+            return ParticipantDatabase.of(session);
+        } catch (SQLException e) {
+            throw Session.unreadable(url, e);
+        }
+    }
+
+    private int run(List<ParticipantDatabase> participants) {
+        OperatorRecovery recovery =
+                new OperatorRecovery(participants, new OutcomeLookup(options.client()), clusterLost);
+        commits.forEach(id -> recovery.select(TransactionId.parse(id), /* commit= */ true, force));
+        rollbacks.forEach(id -> recovery.select(TransactionId.parse(id), /* commit= */ false, force));
+        if (complete) {
+            recovery.selectFinal();
+        }
+        Printer printer = options.printer();
+        recovery.completeSelected(printer);
+        BranchReport report = recovery.report();
+        printer.result(report, report.lines());
+        int code = printer.warn(report.warnings());
+        return report.branches().stream().allMatch(BranchReport.Row::hasEnded) ? code : ExitCode.PREPARED.code();
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new CommandException(ExitCode.USAGE, message);
+        }
+    }
+}
