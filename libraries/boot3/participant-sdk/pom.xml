@@ -527,6 +527,7 @@
                             <includes>
                                 <include>H2ParityTest</include>
                                 <include>H2StepTest</include>
+                                <include>H2KeyedSagaTest</include>
                                 <include>SagaOverHttpTest</include>
                                 <include>IgnoredFailureTest</include>
                                 <include>SagaOnOtherThreadsTest</include>

@@ -104,6 +104,7 @@ class ApplicationApiTest {
                         "Propagation",
                         "Saga",
                         "SagaContext",
+                        "SagaDefinition",
                         "SagaPropagation",
                         "SagaStatus",
                         "SagaStep",

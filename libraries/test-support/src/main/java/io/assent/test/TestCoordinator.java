@@ -55,7 +55,10 @@ final class TestCoordinator {
                 new RestCoordinatorClient(List.of(node.url()), null, SEARCH_TIMEOUT, SEARCH_TIMEOUT)
                         .textRequests(SEARCH_TIMEOUT),
                 SagaObserver.NONE,
-                RequestSessions.NONE);
+                RequestSessions.NONE,
+                () -> {
+                    throw new IllegalStateException("This client only reads the status of sagas");
+                });
     }
 
     /** Returns the coordinator, after starting it if this is the first call. */

@@ -7,6 +7,7 @@ import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.DisabledSagas;
 import io.assent.participant.internal.saga.LraClient;
 import io.assent.participant.internal.saga.RequestSessions;
+import io.assent.participant.internal.saga.SagaKeys;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.internal.saga.StepRunner;
@@ -50,7 +51,20 @@ public final class SagaAutoConfiguration {
                 SagaAdviceConfiguration.requireRunner(context.getBeanProvider(StepRunner.class));
                 requireTenantContext(context);
             }
+            if (mode == SdkMode.ACTIVE && catalog.hasIdempotencyKeys()) {
+                requireKeys(context);
+            }
         };
+    }
+
+    /** Returns the idempotency keys, whose creation prepares their table. */
+    private static SagaKeys requireKeys(ApplicationContext context) {
+        return context.getBeanProvider(SagaKeys.class).getIfAvailable(() -> {
+            throw new StartupRefusedException(
+                    "A saga has an idempotency key, but the application is not a participant, and so has no database for"
+                            + " its keys.",
+                    "Set assent.participant.id in a servlet web application with a database that all instances share.");
+        });
     }
 
     /** Without its tenant, a compensation finds none of its step's rows and reports success. */
@@ -110,7 +124,11 @@ public final class SagaAutoConfiguration {
             Supplier<StepCatalog> catalog = SingletonSupplier.of(() -> context.getBean(StepCatalog.class));
             RequestSessions sessions = new RequestSessions(
                     UnitAutoConfiguration.orm(context), () -> catalog.get().hasSteps());
-            return new LraClient(requests, observer.getIfAvailable(() -> SagaObserver.NONE), sessions);
+            return new LraClient(
+                    requests,
+                    observer.getIfAvailable(() -> SagaObserver.NONE),
+                    sessions,
+                    SingletonSupplier.of(() -> requireKeys(context)));
         }
     }
 }

@@ -2,6 +2,8 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.SagaKeyTable;
+import io.assent.participant.internal.saga.SagaKeys;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.internal.saga.StepCallbacks;
 import io.assent.participant.internal.saga.StepCatalog;
@@ -26,10 +28,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 
-/** Configures the steps of a participant and the endpoint for their callbacks. Only a service with steps gets a table. */
+/**
+ * Configures the steps of a participant, the endpoint for their callbacks, and the idempotency keys of its sagas. Only a
+ * service that uses steps or keys gets their table.
+ */
 @AutoConfiguration(after = {SagaAutoConfiguration.class, ParticipantWebAutoConfiguration.class})
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnBean(XaParticipant.class)
@@ -55,6 +61,21 @@ public final class SagaStepAutoConfiguration {
                 new CallerContext(beans),
                 new SpringTransactions(context),
                 observer.getIfAvailable(() -> SagaObserver.NONE));
+    }
+
+    /** The keys are in the main database. An application that passes them only to {@code Sagas} prepares it on first use. */
+    @Bean
+    @Lazy
+    SagaKeys assentSagaKeys(ConfigurableApplicationContext context, LraClient coordinators) throws SQLException {
+        ParticipantBeans main = ParticipantBeans.all(context.getBeanFactory()).getFirst();
+        SagaKeyTable table =
+                new SagaKeyTable(main.get(ParticipantDatabase.Opened.class).sql());
+        DatabaseConfiguration.prepareTables(main, SagaKeyTable.SCHEMA, "The idempotency keys of sagas");
+        return new SagaKeys(
+                table,
+                coordinators,
+                context.getEnvironment().getProperty("spring.application.name"),
+                UnitAutoConfiguration.orm(context));
     }
 
     /** A saga can outlive this instance, so its callbacks go to the address of all instances if there is one. */

@@ -21,8 +21,9 @@ import javax.transaction.xa.Xid;
  * <p>To add an engine, implement this interface with a no-argument constructor and register the class under
  * {@code io.assent.participant.facts.Dialect} in {@code META-INF/spring.factories}. Provide the script that creates the
  * participant's tables as {@code io/assent/participant/schema/[name].sql}, and the one for the tables of actions as
- * {@code [name]-actions.sql}. Saga steps need {@code [name]-sagas.sql}. A dialect later on the class path does not replace an earlier one, so {@link #isFor} must
- * match only one engine.
+ * {@code [name]-actions.sql}. Saga steps need {@code [name]-sagas.sql}, and the idempotency keys of sagas {@code
+ * [name]-saga-keys.sql}. A dialect later on the class path does not replace an earlier one, so {@link #isFor} must match
+ * only one engine.
  *
  * <p>The engine must keep a prepared XA branch when the process that prepared it dies, and must list prepared branches
  * in {@code recover}.

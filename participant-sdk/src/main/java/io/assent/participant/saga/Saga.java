@@ -35,7 +35,7 @@ public @interface Saga {
 
     /**
      * The time after which the saga is cancelled unless it has closed. If the service crashes, compensation begins only
-     * then. Accepts a duration such as {@code 30s} or {@code PT30S}, or a property placeholder.
+     * then. A resumption does not extend it. Accepts a duration such as {@code 30s} or {@code PT30S}, or a property placeholder.
      */
     String timeout() default "5m";
 
@@ -47,6 +47,26 @@ public @interface Saga {
      * coordinators store its first 128 characters. Sagas with the same key are independent of each other.
      */
     String key() default "";
+
+    /**
+     * A SpEL expression for the idempotency key, such as {@code "'trip-' + #trip.id"}. At most one saga closes for each
+     * key, and a repeated call resumes the saga of a crashed service. A null or blank result means no key. Keys are scoped
+     * by {@code spring.application.name}, and last for the coordinators' retention period after their saga has finished.
+     *
+     * <p>To resume a saga, the method runs again, and its finished steps return their stored results. <b>Work outside
+     * steps runs again, so it must be idempotent.</b> If the repetition omits a step or changes its arguments, the saga
+     * is cancelled. After a cancellation, the next call waits for the compensations, and runs in a new saga.
+     *
+     * <p>If a saga with the key has closed, the method is not invoked: a {@code void} method returns, and any other throws
+     * {@link SagaAlreadyClosedException}. A concurrent duplicate waits for the outcome, and throws {@link
+     * SagaInProgressException} after twice {@code assent.initiator.timeout}.
+     *
+     * <p>The service must be a participant, because it stores the keys in its database. The saga cannot be nested, and
+     * all of its steps must use Assent's SDK or clients.
+     *
+     * @since 0.1.0
+     */
+    String idempotencyKey() default "";
 
     /** Whether the method needs an enclosing saga. */
     SagaPropagation propagation() default SagaPropagation.NESTED;

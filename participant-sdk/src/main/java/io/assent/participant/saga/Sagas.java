@@ -6,8 +6,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs optional work in a saga, and controls sagas that outlast one method call. Store the URL that {@link #start} returns. Any instance of any service
- * that uses the same coordinators can continue the saga with it.
+ * Runs work as a saga or as an optional part of one, and controls sagas that outlast one method call. For those, store
+ * the URL that {@link #start} returns. Any instance of any service that uses the same coordinators can continue the saga
+ * with it.
  *
  * <p>The methods that contact a coordinator retry for {@code assent.initiator.timeout}. They throw {@link
  * IllegalArgumentException} for text that is not the URL of a saga.
@@ -31,6 +32,32 @@ public interface Sagas {
      */
     default String start(String name, String key, Duration timeout) {
         return start(name, timeout);
+    }
+
+    /**
+     * Runs the work as a {@link Saga} method does: its saga closes if it returns, and is cancelled if it throws.
+     *
+     * @throws SagaAlreadyClosedException if another call has closed the saga of the definition's idempotency key
+     * @throws SagaInProgressException if the saga of that key is still running or being compensated
+     * @throws SagaCancelledException if the saga was cancelled before it could close
+     * @throws SagaOutcomeUnknownException if no coordinator reported the outcome
+     * @since 0.1.0
+     */
+    default <T extends @Nullable Object> T execute(SagaDefinition definition, Supplier<T> work) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support Sagas.execute.");
+    }
+
+    /**
+     * Runs the work as {@link #execute} does, but returns normally if another call has closed the saga of the definition's
+     * idempotency key.
+     *
+     * @since 0.1.0
+     */
+    default void executeWithoutResult(SagaDefinition definition, Runnable work) {
+        execute(definition, () -> {
+            work.run();
+            return true;
+        });
     }
 
     /** Runs optional work, as {@link #attempt(Supplier)} does. */

@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
@@ -21,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
@@ -42,6 +44,9 @@ final class FakeLraCoordinator implements AutoCloseable {
     /** The header with which the latest response has confirmed its callback, or the empty string. */
     volatile String lastConfirmation = "";
 
+    /** What runs before each of the next sagas starts. */
+    final Queue<Runnable> beforeStart = new ConcurrentLinkedQueue<>();
+
     private final List<Lra> sagas = new CopyOnWriteArrayList<>();
 
     /** One saga. Each link is the URL below which the callbacks of a step are. */
@@ -50,6 +55,7 @@ final class FakeLraCoordinator implements AutoCloseable {
         final String query;
         final List<String> links = new CopyOnWriteArrayList<>();
         final Map<String, String> data = new ConcurrentHashMap<>();
+        final AtomicInteger statusRequests = new AtomicInteger();
         volatile String status = "Active";
 
         /** If set, the status of every response about the saga. */
@@ -115,6 +121,32 @@ final class FakeLraCoordinator implements AutoCloseable {
         proxyPages.add(new Answer(status, status + " page not found", type));
     }
 
+    /** Returns the saga of the current thread. */
+    Lra current() {
+        String url = Objects.requireNonNull(SagaContext.current()).url();
+        return sagas.stream().filter(saga -> saga.url.equals(url)).findFirst().orElseThrow();
+    }
+
+    /** Adds an active saga with this URL. */
+    Lra add(String url) {
+        Lra saga = new Lra(url, "");
+        sagas.add(saga);
+        return saga;
+    }
+
+    /** Deletes a saga, as a coordinator does after the retention period. */
+    void forget(Lra saga) {
+        sagas.remove(saga);
+    }
+
+    /** Returns an ID with the number of the next nested saga, which is only right for the children of a top-level one. */
+    private String nestedId(String parent) {
+        long number =
+                1 + sagas.stream().filter(saga -> saga.url.endsWith(parent)).count();
+        String random = UUID.randomUUID().toString().replace("-", "");
+        return "0".repeat(12) + random + "-" + number + "-" + random;
+    }
+
     private Answer handle(HttpExchange exchange) {
         Answer page = proxyPages.poll();
         if (page != null) {
@@ -122,9 +154,12 @@ final class FakeLraCoordinator implements AutoCloseable {
         }
         String[] path = exchange.getRequestURI().getPath().split("/", -1);
         if (path[2].equals("start")) {
+            Optional.ofNullable(beforeStart.poll()).ifPresent(Runnable::run);
             String query = exchange.getRequestURI().getRawQuery();
             String parent = query.contains("ParentLRA") ? "?" + query.substring(query.indexOf("ParentLRA")) : "";
-            Lra saga = new Lra(url() + "/lra-coordinator/" + UUID.randomUUID() + parent, query);
+            Lra saga = new Lra(
+                    url() + "/lra-coordinator/" + (parent.isEmpty() ? UUID.randomUUID() : nestedId(parent)) + parent,
+                    query);
             sagas.add(saga);
             return new Answer(201, saga.url);
         }
@@ -142,7 +177,10 @@ final class FakeLraCoordinator implements AutoCloseable {
                                         exchange.getRequestHeaders().getFirst(LraHeaders.REASON));
                                 yield end(saga, "Cancelled", "compensate", 412);
                             }
-                            default -> new Answer(200, saga.status);
+                            default -> {
+                                saga.statusRequests.incrementAndGet();
+                                yield new Answer(200, saga.status);
+                            }
                         }))
                 .orElse(UNKNOWN);
     }

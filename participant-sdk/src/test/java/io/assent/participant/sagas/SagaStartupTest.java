@@ -9,6 +9,7 @@ import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
+import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.SagaStep;
 import io.assent.protocol.SystemTest;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +59,16 @@ class SagaStartupTest {
     static class Initiator {
         @Saga
         void run() {}
+    }
+
+    static class Keyed {
+        @Saga(idempotencyKey = "#p0")
+        void run(String trip) {}
+    }
+
+    static class KeyedAndNested {
+        @Saga(idempotencyKey = "#p0", propagation = SagaPropagation.MANDATORY)
+        void run(String trip) {}
     }
 
     static class WithoutCompensation {
@@ -280,6 +291,34 @@ class SagaStartupTest {
     }
 
     @Test
+    void idempotencyKeyNeedsAParticipantAndItsTable() {
+        WebApplicationContextRunner initiator = application.withPropertyValues(COORDINATORS);
+        WebApplicationContextRunner participant = initiator.withPropertyValues(PARTICIPANT);
+        WebApplicationContextRunner validating = participant.withPropertyValues("assent.participant.schema=validate");
+
+        initiator
+                .withBean(Keyed.class)
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("is not a participant"));
+        participant.withBean(Initiator.class).run(context -> assertThat(context).hasNotFailed());
+        validating
+                .withBean(Keyed.class)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("assent_saga_key is missing"));
+        participant.withBean(Keyed.class).run(context -> assertThat(context).hasNotFailed());
+        validating.withBean(Keyed.class).run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void idempotencyKeyOfANestedSagaFailsTheStartup() {
+        DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+        beans.registerBeanDefinition("bean", new RootBeanDefinition(KeyedAndNested.class));
+
+        assertThatThrownBy(() -> new StepCatalog(beans))
+                .isInstanceOfSatisfying(
+                        StartupRefusedException.class,
+                        failure -> assertThat(failure.action()).contains("Give the key to the top-level saga"));
+    }
+
+    @Test
     void sagaWithoutCoordinatorsFailsTheStartup() {
         application
                 .withBean(Initiator.class)
@@ -292,10 +331,13 @@ class SagaStartupTest {
         application
                 .withBean(Initiator.class)
                 .withBean(Valid.class)
+                .withBean(Keyed.class)
                 .withPropertyValues("assent.enabled=false")
                 .run(context -> {
                     assertThat(context.getBean(Valid.class).step("ada")).isEqualTo(3);
                     assertThatThrownBy(context.getBean(Initiator.class)::run).hasMessageContaining("@AssentTest");
+                    assertThatThrownBy(() -> context.getBean(Keyed.class).run("ada"))
+                            .hasMessageContaining("@AssentTest");
                 });
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.internal.action.ActionWorker;
+import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.sagas.FakeLraCoordinator.Lra;
 import io.assent.participant.sagas.Hotel.Script;
 import io.assent.participant.server.Replication;
@@ -14,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -124,6 +126,21 @@ abstract class StepStandbyContract extends HotelFixture {
                 () -> assertThat(coordinator.call(saga, "compensate")).isEqualTo("200"));
 
         assertThat(steps.compensated()).isEmpty();
+    }
+
+    @Test
+    void sagaWithAKeyRunsOnlyOnceItsRowIsReplicated() throws Exception {
+        SagaDefinition trip = SagaDefinition.of("trip", Duration.ofMinutes(5));
+        sagas.executeWithoutResult(trip.withIdempotencyKey("creates the table"), () -> {});
+        AtomicBoolean ran = new AtomicBoolean();
+        replication.interrupt();
+
+        Future<?> call = blocked(() -> sagas.executeWithoutResult(trip.withIdempotencyKey("ada"), () -> ran.set(true)));
+
+        assertThat(ran).isFalse();
+        replication.resume();
+        call.get();
+        assertThat(ran).isTrue();
     }
 
     @Test

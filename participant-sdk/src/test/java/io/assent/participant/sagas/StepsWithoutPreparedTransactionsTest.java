@@ -11,6 +11,7 @@ import io.assent.participant.saga.SagaStep;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -59,6 +60,14 @@ class StepsWithoutPreparedTransactionsTest {
         }
     }
 
+    @EnableAutoConfiguration
+    static class OnlyAKey {
+        @Saga(idempotencyKey = "#p0")
+        public void run(String trip, Runnable work) {
+            work.run();
+        }
+    }
+
     static class WithBranch {
         @Branch
         public void work() {}
@@ -85,7 +94,7 @@ class StepsWithoutPreparedTransactionsTest {
     @Test
     void serviceWithOnlyStepsClosesAndCompensatesSagas() throws IOException {
         try (FakeLraCoordinator coordinator = new FakeLraCoordinator();
-                ConfigurableApplicationContext service = start(coordinator.url())) {
+                ConfigurableApplicationContext service = start(Application.class, coordinator.url())) {
             JdbcTemplate jdbc = service.getBean(JdbcTemplate.class);
             Rooms rooms = service.getBean(Rooms.class);
             Trips trips = service.getBean(Trips.class);
@@ -102,14 +111,27 @@ class StepsWithoutPreparedTransactionsTest {
         }
     }
 
+    @Test
+    void serviceWithOnlyAnIdempotencyKeyRunsItsSagaOnce() throws IOException {
+        AtomicInteger runs = new AtomicInteger();
+        try (FakeLraCoordinator coordinator = new FakeLraCoordinator();
+                ConfigurableApplicationContext service = start(OnlyAKey.class, coordinator.url())) {
+            service.getBean(OnlyAKey.class).run("ada", runs::incrementAndGet);
+            service.getBean(OnlyAKey.class).run("ada", runs::incrementAndGet);
+        }
+
+        assertThat(runs).hasValue(1);
+    }
+
     @ParameterizedTest
     @ValueSource(classes = {WithBranch.class, WithTransaction.class})
     void serviceThatAlsoDeclaresABranchOrATransactionFailsToStart(Class<?> bean) {
-        assertThatThrownBy(() -> start("http://127.0.0.1:1", bean)).hasStackTraceContaining(refusal());
+        assertThatThrownBy(() -> start(Application.class, "http://127.0.0.1:1", bean))
+                .hasStackTraceContaining(refusal());
     }
 
-    private ConfigurableApplicationContext start(String coordinator, Class<?>... beans) {
-        return new SpringApplicationBuilder(Application.class)
+    private ConfigurableApplicationContext start(Class<?> application, String coordinator, Class<?>... beans) {
+        return new SpringApplicationBuilder(application)
                 .sources(beans)
                 .properties(
                         Hotel.exclusions(),

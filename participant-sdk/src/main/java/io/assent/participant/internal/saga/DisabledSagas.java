@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.saga.Sagas;
 import java.time.Duration;
@@ -17,6 +18,11 @@ public final class DisabledSagas implements Sagas {
 
     @Override
     public <T extends @Nullable Object> T attempt(Supplier<T> work) {
+        throw disabled();
+    }
+
+    @Override
+    public <T extends @Nullable Object> T execute(SagaDefinition definition, Supplier<T> work) {
         throw disabled();
     }
 

@@ -99,6 +99,34 @@ record Doubt(String cause, String remedy, boolean certain) {
                 : new Doubt(call.cause + ", and the step " + participant + " may be in effect", call.remedy, true);
     }
 
+    /** Explains a coordinator's refusal to keep a participant in a saga with an idempotency key. */
+    static Doubt ofKeyed(String link, List<Doubt> candidates) {
+        String participant = participantOf(link);
+        if (participant.equals(link.strip())) {
+            return new Doubt(
+                    "it has an idempotency key, and the participant " + participant + " has no receipts",
+                    "A repeated call could run that participant twice. Remove the key, or make the work a step of"
+                            + " Assent's SDK or clients.",
+                    true);
+        }
+        return candidates.isEmpty()
+                ? new Doubt(
+                        "this execution has not received the result of the step " + participant,
+                        "If an earlier call with the idempotency key has run that step, repeat the call, which starts a"
+                                + " new saga. Otherwise, the step must finish before its service responds, and the"
+                                + " headers Assent-* must pass in both directions.",
+                        true)
+                : ofRefusal(link, candidates);
+    }
+
+    /** Explains why a saga with an idempotency key cannot close without a strict close. */
+    static Doubt ofUncheckedKey(String reason) {
+        return new Doubt(
+                "it has an idempotency key, and " + reason + " its steps",
+                "Upgrade the coordinators, and let any proxy forward the route strict-close.",
+                true);
+    }
+
     /** Explains a coordinator's refusal to keep a step beside an equal one of a successful run. */
     static Doubt ofSurplus(String link) {
         return new Doubt(

@@ -9,6 +9,7 @@ import io.assent.participant.internal.saga.LraRequests.CloseResult;
 import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaException;
 import io.assent.participant.saga.SagaPropagation;
@@ -28,8 +29,10 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * Starts and ends sagas for the application. It closes a saga only if the application has seen the result of every step,
  * and otherwise cancels it. The package comment explains the doubts and receipts on which that decision rests. {@link
  * LraRequests} sends the requests.
+ *
+ * @param keys is first called when a saga has an idempotency key
  */
-public record LraClient(LraRequests requests, SagaObserver observer, RequestSessions sessions)
+public record LraClient(LraRequests requests, SagaObserver observer, RequestSessions sessions, Supplier<SagaKeys> keys)
         implements Sagas, SagaLifecycle {
 
     private static final String HIDDEN_STEP = "hidden-step";
@@ -39,8 +42,8 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
     private static final Logger LOG = LoggerFactory.getLogger(LraClient.class);
 
-    public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions) {
-        this(new LraRequests(requests), observer, sessions);
+    public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions, Supplier<SagaKeys> keys) {
+        this(new LraRequests(requests), observer, sessions, keys);
     }
 
     /**
@@ -65,8 +68,16 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
 
     @Override
     public String start(String name, String key, Duration timeout) {
-        checkSettings(name, timeout);
         SagaContext parent = SagaContext.current();
+        checkStart(name, timeout, parent);
+        SagaContext saga = requests.start(name, key, timeout, parent);
+        observer.entered(saga);
+        return saga.url();
+    }
+
+    /** Checks that the current thread may start or resume a saga. */
+    static void checkStart(String name, Duration timeout, @Nullable SagaContext parent) {
+        checkSettings(name, timeout);
         if (parent == null) {
             rejectUnpropagatedRequest(name);
         } else {
@@ -75,9 +86,6 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         if (parent == null && !SagaBinding.isSuspended()) {
             WriteWatch.report("starts its own saga");
         }
-        SagaContext saga = requests.start(name, key, timeout, parent);
-        observer.entered(saga);
-        return saga.url();
     }
 
     @Override
@@ -100,6 +108,29 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     }
 
     @Override
+    @SuppressWarnings("NullAway") // A call that expects a result receives that of the work, or an exception.
+    public <T extends @Nullable Object> T execute(SagaDefinition definition, Supplier<T> work) {
+        return execute(definition, work, true);
+    }
+
+    @Override
+    public void executeWithoutResult(SagaDefinition definition, Runnable work) {
+        Supplier<Boolean> action = () -> {
+            work.run();
+            return true;
+        };
+        execute(definition, action, false);
+    }
+
+    private <T extends @Nullable Object> @Nullable T execute(
+            SagaDefinition definition, Supplier<T> work, boolean hasResult) {
+        return definition.idempotencyKey() == null
+                ? SagaScope.of(definition, SagaPropagation.NESTED)
+                        .<T, RuntimeException>run(this, work::get, result -> false)
+                : new KeyedSaga(this, definition).<T, RuntimeException>run(work::get, result -> false, hasResult);
+    }
+
+    @Override
     public <T extends @Nullable Object> T attempt(Supplier<T> work) {
         // The parent's timeout applies.
         return new SagaScope("Sagas.attempt", null, MAX_TIMEOUT, SagaPropagation.MANDATORY)
@@ -113,7 +144,7 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         if (current != null && current.id().equals(context.id())) {
             return work.get(); // The enclosing method or request accounts for this work.
         }
-        SagaWork done = SagaWork.beginInitiator(context, null);
+        SagaWork done = SagaWork.beginInitiator(context, null, StepReceipts.newToken());
         T result;
         SagaContext.Scope bound = context.bind();
         try (bound) {
@@ -162,7 +193,12 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     }
 
     private void closeOrThrow(SagaContext saga, List<Doubt> doubts, Supplier<CloseResult> request) {
-        SagaStatus status = end(saga, "close", () -> cancelUnlessEnded(saga, request.get(), doubts));
+        closeWith(saga, () -> cancelUnlessEnded(saga, request.get(), doubts));
+    }
+
+    /** Runs a request that closes the saga and returns its status. Throws if the saga is cancelled. */
+    void closeWith(SagaContext saga, Supplier<SagaStatus> request) {
+        SagaStatus status = end(saga, "close", request);
         if (status.isCancelled()) {
             throw new SagaCancelledException("The saga " + saga + " was cancelled before it could close, and its"
                     + " status is " + status + ". The console shows the reason. If that is its timeout, raise it.");
@@ -204,7 +240,7 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     }
 
     /** Cancels the saga, and returns the exception for the application. */
-    private SagaCancelledException cancelBecause(SagaContext saga, Doubt doubt) {
+    SagaCancelledException cancelBecause(SagaContext saga, Doubt doubt) {
         cancel(saga, HIDDEN_STEP, doubt.cause());
         return doubt.toException(saga);
     }
@@ -257,6 +293,7 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
      * reverting the saga's callbacks. The parent of a nested saga has a doubt until the request returns.
      */
     private SagaStatus end(SagaContext saga, String operation, Supplier<SagaStatus> request) {
+        observer.beforeEnd(saga);
         sessions.releaseConnections();
         Optional<SagaContext> parent = parentOf(saga);
         parent.map(SagaWork::of)

@@ -35,6 +35,9 @@ import org.springframework.http.HttpStatusCode;
  */
 record LraRequests(TextRequests requests) {
 
+    /** Starts a coordinator's response about a saga that it has deleted. */
+    private static final String FORGOTTEN = "The saga is unknown.";
+
     /** The response to a close request. A link is the {@code compensate} URL of a step. */
     sealed interface CloseResult {}
 
@@ -181,6 +184,28 @@ record LraRequests(TextRequests requests) {
         return reply.status() == HttpStatus.NOT_FOUND.value() && !reply.isProblem()
                 ? Optional.empty()
                 : Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga", reply)));
+    }
+
+    /**
+     * Returns the status of an idempotency key's saga, or empty if the coordinators have forgotten it. The key's work may
+     * then run again, so a 404 from a proxy does not count (rule S21).
+     *
+     * @throws SagaOutcomeUnknownException if the saga is held or missing after a restore, or belongs to another cluster
+     */
+    Optional<SagaStatus> statusOfKey(SagaContext saga) {
+        Reply reply = requestStatus(saga, Map.of());
+        if (reply.status() == HttpStatus.NOT_FOUND.value() && reply.body().startsWith(FORGOTTEN)) {
+            return Optional.empty();
+        }
+        if (reply.status() == HttpStatus.PRECONDITION_FAILED.value()) {
+            throw new SagaOutcomeUnknownException(
+                    saga.url(),
+                    "The saga " + saga + " has the same idempotency key, and may have closed. " + describe(reply)
+                            + " If it is missing and none of its steps is in effect, free the key with: DELETE FROM"
+                            + " assent_saga_key WHERE saga_url LIKE '%" + saga + "%'",
+                    null);
+        }
+        return Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga " + saga, reply)));
     }
 
     private Reply requestStatus(SagaContext saga, Map<String, String> headers) {

@@ -5,6 +5,7 @@ import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.saga.Saga;
+import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.Sagas;
 import java.lang.reflect.Method;
@@ -35,6 +36,7 @@ public final class SagaInterceptor implements MethodInterceptor {
     record Settings(
             String name,
             @Nullable IdempotencyKeyExpression key,
+            @Nullable IdempotencyKeyExpression idempotencyKey,
             Duration timeout,
             SagaPropagation propagation,
             boolean returnsFuture) {
@@ -46,18 +48,31 @@ public final class SagaInterceptor implements MethodInterceptor {
                     DurationStyle.detectAndParse(String.valueOf(placeholders.resolveStringValue(annotation.timeout())));
             LraClient.checkSettings(name, timeout);
             Method specific = AopUtils.getMostSpecificMethod(method, type);
+            if (!annotation.idempotencyKey().isEmpty() && annotation.propagation() == SagaPropagation.MANDATORY) {
+                throw new IllegalArgumentException("A nested saga cannot have an idempotency key, because its parent"
+                        + " could cancel it after it has closed. Give the key to the top-level saga.");
+            }
+            return new Settings(
+                    name,
+                    parse(annotation.key(), specific),
+                    parse(annotation.idempotencyKey(), specific),
+                    timeout,
+                    annotation.propagation(),
+                    AnnotationPointcuts.isAsyncWithFuture(type, specific));
+        }
+
+        private static @Nullable IdempotencyKeyExpression parse(String key, Method method) {
             try {
-                IdempotencyKeyExpression key =
-                        annotation.key().isEmpty() ? null : new IdempotencyKeyExpression(annotation.key(), specific);
-                return new Settings(
-                        name,
-                        key,
-                        timeout,
-                        annotation.propagation(),
-                        AnnotationPointcuts.isAsyncWithFuture(type, specific));
+                return key.isEmpty() ? null : new IdempotencyKeyExpression(key, method);
             } catch (ParseException e) {
                 throw new IllegalArgumentException("The key must be a SpEL expression: " + e.getMessage(), e);
             }
+        }
+
+        SagaDefinition definitionOf(MethodInvocation invocation) {
+            return SagaDefinition.of(name, timeout)
+                    .withKey(key == null ? null : key.text(invocation))
+                    .withIdempotencyKey(idempotencyKey == null ? null : idempotencyKey.text(invocation));
         }
     }
 
@@ -74,7 +89,6 @@ public final class SagaInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Settings method = settings.get(invocation);
-        IdempotencyKeyExpression key = method.key();
         Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
         SagaScope.Work<@Nullable Object, Throwable> work = () -> {
             Object returned = MethodOutcomes.proceedUnchecked(invocation);
@@ -84,12 +98,11 @@ public final class SagaInterceptor implements MethodInterceptor {
             }
             return result;
         };
-        Object result = new SagaScope(
-                        method.name(),
-                        key == null ? null : key.text(invocation),
-                        method.timeout(),
-                        method.propagation())
-                .run(sagas.get(), work, isError);
+        SagaDefinition definition = method.definitionOf(invocation);
+        Object result = definition.idempotencyKey() == null
+                ? SagaScope.of(definition, method.propagation()).run(sagas.get(), work, isError)
+                : new KeyedSaga(sagas.get(), definition)
+                        .run(work, isError, invocation.getMethod().getReturnType() != void.class);
         return method.returnsFuture() ? CompletableFuture.completedFuture(result) : result;
     }
 

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations with which a {@link SagaScope} starts and ends its saga. {@link LraClient} implements them in full. The
- * defaults serve a replacement for the SDK's bean, such as a mock, whose interface has no receipts or reasons.
+ * defaults serve a replacement for the SDK's bean, such as a mock, whose interface has no receipts or reasons. {@link
+ * KeyedSaga} implements them for one call with an idempotency key.
  */
 @FunctionalInterface
 interface SagaLifecycle {
@@ -22,6 +23,11 @@ interface SagaLifecycle {
     /** Starts a saga, with a business key unless that is null. */
     default SagaContext begin(String name, @Nullable String key, Duration timeout) {
         return SagaContext.of(key == null ? sagas().start(name, timeout) : sagas().start(name, key, timeout));
+    }
+
+    /** Returns the token with which this execution marks its steps in the saga. */
+    default String tokenOf(SagaContext saga) {
+        return StepReceipts.newToken();
     }
 
     /** Closes the saga, or cancels it and throws if it may have a hidden step. */

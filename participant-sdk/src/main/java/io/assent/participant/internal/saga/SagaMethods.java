@@ -48,14 +48,21 @@ public final class SagaMethods {
 
     private SagaMethods() {}
 
-    /** Returns whether a bean declares a step and none declares a branch or a transaction. Creates no bean. */
+    /** Returns whether a bean declares a step or a saga's idempotency key, and none a branch or a transaction. Creates no bean. */
     public static boolean areOnlyStepsDeclared(ListableBeanFactory beans) {
         List<Class<?>> types = Stream.of(beans.getBeanNamesForType(Object.class, true, false))
                 .<Class<?>>flatMap(bean -> Stream.ofNullable(beans.getType(bean, false)))
                 .toList();
-        return isDeclared(STEPS, types)
+        return (isDeclared(STEPS, types) || types.stream().anyMatch(SagaMethods::declaresIdempotencyKey))
                 && !isDeclared(AnnotationPointcuts.BRANCH, types)
                 && !isDeclared(AnnotationPointcuts.DISTRIBUTED, types);
+    }
+
+    private static boolean declaresIdempotencyKey(Class<?> type) {
+        return isDeclared(SAGAS, List.of(type))
+                && StepCatalog.annotatedMethods(ClassUtils.getUserClass(type)).stream()
+                        .map(method -> AnnotatedElementUtils.findMergedAnnotation(method, Saga.class))
+                        .anyMatch(saga -> saga != null && !saga.idempotencyKey().isEmpty());
     }
 
     private static boolean isDeclared(Pointcut annotated, List<Class<?>> types) {

@@ -8,8 +8,11 @@ public interface SagaObserver {
     /** Observes nothing. */
     SagaObserver NONE = new SagaObserver() {};
 
-    /** Called when this service has started the saga, or is about to run a step in it. */
+    /** Called when this service has started or resumed the saga, or is about to run a step in it. */
     default void entered(SagaContext saga) {}
+
+    /** Called before this service closes or cancels the saga. An exception keeps it from sending the request. */
+    default void beforeEnd(SagaContext saga) {}
 
     /** Called before the transaction of a step begins. */
     default void beforeStep(String step) {}

@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.SagaException;
 import io.assent.participant.saga.SagaPropagation;
 import java.time.Duration;
@@ -31,6 +32,10 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         T run() throws E;
     }
 
+    static SagaScope of(SagaDefinition definition, SagaPropagation propagation) {
+        return new SagaScope(definition.name(), definition.key(), definition.timeout(), propagation);
+    }
+
     /**
      * Runs the work.
      *
@@ -50,7 +55,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         checkCallSite(parent);
         long startedAt = System.nanoTime();
         SagaContext saga = sagas.begin(name, key, timeout);
-        SagaWork done = SagaWork.beginInitiator(saga, parent);
+        SagaWork done = SagaWork.beginInitiator(saga, parent, sagas.tokenOf(saga));
         try {
             return runAndEnd(sagas, saga, work, isError);
         } catch (Throwable failure) {

@@ -78,12 +78,12 @@ public final class SagaWork {
         SagaBinding.stateOf(saga).set(new SagaWork(CallIdAllocator.digest(parts[0]), initiator, ids));
     }
 
-    /** Begins work that presents its receipts to a coordinator. It shares the token of a parent that has one. */
-    static SagaWork beginInitiator(SagaContext saga, @Nullable SagaContext parent) {
+    /** Begins work that presents its receipts to a coordinator. It shares the token of a parent that has one, and otherwise has the given one. */
+    static SagaWork beginInitiator(SagaContext saga, @Nullable SagaContext parent, String token) {
         String inherited = parent == null ? "" : of(parent).receipts.initiator();
         CallIds ids =
                 parent == null ? CallIds.ofInitiator() : of(parent).outgoingIds.nest();
-        SagaWork work = new SagaWork("", inherited.isEmpty() ? StepReceipts.newToken() : inherited, ids);
+        SagaWork work = new SagaWork("", inherited.isEmpty() ? token : inherited, ids);
         SagaBinding.stateOf(saga).set(work);
         return work;
     }

@@ -62,6 +62,7 @@ public final class StepCatalog {
 
     private final List<StartupRefusedException> mistakes = new ArrayList<>();
     private @Nullable String firstUser;
+    private boolean hasIdempotencyKeys;
 
     /** A method of a bean whose target has the given type. */
     record BeanMethod(String bean, Class<?> type, Method method) {
@@ -125,7 +126,7 @@ public final class StepCatalog {
                 .collect(Collectors.joining("\n"));
     }
 
-    private static Set<Method> annotatedMethods(Class<?> type) {
+    static Set<Method> annotatedMethods(Class<?> type) {
         if (!AnnotationUtils.isCandidateClass(type, ANNOTATIONS)
                 || type.getName().startsWith("org.springframework.")) {
             return Set.of();
@@ -146,6 +147,11 @@ public final class StepCatalog {
     /** Returns whether the application has a step or a compensation, and therefore needs the table. */
     public boolean hasSteps() {
         return !compensations.isEmpty();
+    }
+
+    /** Returns whether a saga method declares an idempotency key, so that the application needs the table of keys. */
+    public boolean hasIdempotencyKeys() {
+        return hasIdempotencyKeys;
     }
 
     Optional<Step> step(String name) {
@@ -196,6 +202,7 @@ public final class StepCatalog {
     }
 
     private void checkSaga(BeanMethod source, Saga saga, boolean isStep) {
+        hasIdempotencyKeys |= !saga.idempotencyKey().isEmpty();
         try {
             SagaInterceptor.Settings unused =
                     SagaInterceptor.Settings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);

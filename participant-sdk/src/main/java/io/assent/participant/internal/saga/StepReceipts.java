@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.LraHeaders;
 import java.util.Collection;
 import java.util.HexFormat;
@@ -37,6 +38,11 @@ final class StepReceipts {
     /** Returns a new receipt, or token of an initiator. */
     static String newToken() {
         return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+    }
+
+    /** Returns the token of all executions of a saga with an idempotency key (rule S19). Every release must agree on it. */
+    static String sharedToken(SagaContext saga) {
+        return CallIdAllocator.digest(saga.id()).substring(0, 8);
     }
 
     static boolean isToken(String text) {

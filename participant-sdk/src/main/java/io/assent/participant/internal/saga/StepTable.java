@@ -291,7 +291,10 @@ public final class StepTable {
     }
 
     static DataAccessException translate(SQLException failure) {
-        String task = "Accessing assent_saga_step";
+        return translate("Accessing assent_saga_step", failure);
+    }
+
+    static DataAccessException translate(String task, SQLException failure) {
         DataAccessException known = new SQLExceptionSubclassTranslator().translate(task, null, failure);
         return known == null ? new UncategorizedSQLException(task, null, failure) : known;
     }

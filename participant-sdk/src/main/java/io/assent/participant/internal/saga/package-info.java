@@ -39,6 +39,11 @@
  * doubt cancels the saga. Otherwise the coordinator compares the receipts with this initiator's steps (rule S14) or, if
  * any doubt remains, with all participants (S15).
  *
+ * <h2>Idempotency keys</h2>
+ *
+ * <p>A call with a key is a {@code KeyedSaga}, which can continue the saga of an earlier call. {@code SagaKeyResolver}
+ * finds that saga in the {@link SagaKeyTable}, whose rows {@link SagaKeys} maintains.
+ *
  * <h2>Other threads</h2>
  *
  * <p>A result can also be lost inside the service, as when a circuit breaker gives up on a call that then succeeds. Work

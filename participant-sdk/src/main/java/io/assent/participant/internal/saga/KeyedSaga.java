@@ -1,0 +1,156 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.saga.SagaAlreadyClosedException;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaDefinition;
+import io.assent.participant.saga.SagaEndedException;
+import io.assent.participant.saga.SagaOutcomeUnknownException;
+import io.assent.participant.saga.SagaPropagation;
+import io.assent.participant.saga.SagaStatus;
+import io.assent.participant.saga.Sagas;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.IllegalTransactionStateException;
+
+/**
+ * One call of a saga with an idempotency key. Its work runs in the saga that {@link SagaKeyResolver} finds, in which
+ * earlier executions may have run or may still be running.
+ *
+ * <p>Nothing is replayed. The work simply runs again, and each finished step returns its stored result and its receipt.
+ * All executions derive the same token from the saga and close strictly, so a saga closes only if one execution has
+ * seen every step of all of them (rule S19). If the executions differ, the saga is cancelled, and the next call starts
+ * a new one. Confined to the calling thread.
+ */
+final class KeyedSaga implements SagaLifecycle {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KeyedSaga.class);
+
+    private final LraClient client;
+    private final SagaDefinition definition;
+    private SagaKeys.@Nullable Lease lease;
+    private boolean mayBeActive;
+
+    /** The key's saga, once it is known that another call has closed it. */
+    private @Nullable SagaContext closedByAnother;
+
+    KeyedSaga(SagaLifecycle sagas, SagaDefinition definition) {
+        if (!(sagas instanceof LraClient own)) {
+            throw new IllegalStateException("The saga \"" + definition.name() + "\" has an idempotency key, which"
+                    + " needs a coordinator and the SDK's own Sagas bean. Remove assent.enabled=false and any"
+                    + " replacement of that bean, and use @AssentTest in a test.");
+        }
+        this.client = own;
+        this.definition = definition;
+    }
+
+    /**
+     * Runs the work unless the key's saga has closed.
+     *
+     * @param hasResult whether the caller expects a result. Otherwise, null stands for a saga that had already closed.
+     * @throws SagaAlreadyClosedException if another call has closed the saga, and the caller expects a result
+     */
+    <T extends @Nullable Object, E extends Throwable> @Nullable T run(
+            SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError, boolean hasResult) throws E {
+        try {
+            T result = SagaScope.of(definition, SagaPropagation.NESTED).run(this, work, isError);
+            if (closedByAnother == null) {
+                return result;
+            }
+        } catch (Throwable failure) {
+            if (closedByAnother == null || failure instanceof Error) {
+                throw failure;
+            }
+            if (lease != null) {
+                LOG.info("An execution has failed, but another has closed its saga: saga={}", closedByAnother, failure);
+            }
+        } finally {
+            if (lease != null) {
+                lease.end(mayBeActive);
+            }
+        }
+        if (hasResult) {
+            throw alreadyClosed();
+        }
+        return null;
+    }
+
+    private SagaAlreadyClosedException alreadyClosed() {
+        return new SagaAlreadyClosedException("The saga " + closedByAnother + " has already closed with this"
+                + " idempotency key, and its result is not available. Catch this exception and report success.");
+    }
+
+    @Override
+    public Sagas sagas() {
+        return client;
+    }
+
+    @Override
+    public SagaContext begin(String name, @Nullable String key, Duration timeout) {
+        if (SagaContext.current() != null) {
+            throw new IllegalTransactionStateException("The saga \"" + name + "\" has an idempotency key, but would be"
+                    + " nested in the saga " + SagaContext.current() + ", which could cancel it after it has closed."
+                    + " Give the key to the top-level saga. For independent work, use SagaContext.suspend().");
+        }
+        LraClient.checkStart(name, timeout, null);
+        SagaKeys keys = client.keys().get();
+        SagaKeyResolver.Resolution resolution = new SagaKeyResolver(keys, client.requests(), definition).resolve();
+        SagaContext saga = resolution.row().saga();
+        if (resolution.closed()) {
+            closedByAnother = saga;
+        } else {
+            lease = keys.lease(resolution.row());
+        }
+        client.observer().entered(saga);
+        if (resolution.closed()) {
+            throw alreadyClosed();
+        }
+        return saga;
+    }
+
+    @Override
+    public String tokenOf(SagaContext saga) {
+        return StepReceipts.sharedToken(saga);
+    }
+
+    @Override
+    public void closeChecked(SagaContext saga) {
+        end(saga, () -> client.closeWith(saga, () -> closeStrictly(saga)));
+    }
+
+    private SagaStatus closeStrictly(SagaContext saga) {
+        SagaWork work = SagaWork.of(saga);
+        Map<String, String> receipts = work.receipts().asHeader();
+        List<Doubt> doubts = work.doubts();
+        if (!doubts.isEmpty() && doubts.getFirst().certain()) {
+            throw client.cancelBecause(saga, doubts.getFirst());
+        }
+        return switch (client.requests().closeStrictly(saga, receipts)) {
+            case LraRequests.Ended ended -> ended.status();
+            case LraRequests.HiddenStep step -> throw client.cancelBecause(saga, Doubt.ofKeyed(step.link(), doubts));
+            case LraRequests.SurplusStep step -> throw client.cancelBecause(saga, Doubt.ofSurplus(step.link()));
+            case LraRequests.Unchecked unchecked ->
+                throw client.cancelBecause(saga, Doubt.ofUncheckedKey(unchecked.reason()));
+        };
+    }
+
+    @Override
+    public void cancel(SagaContext saga, String cause, String text) {
+        end(saga, () -> client.cancel(saga, cause, text));
+    }
+
+    private void end(SagaContext saga, Runnable request) {
+        try {
+            request.run();
+        } catch (SagaEndedException closed) {
+            closedByAnother = saga;
+        } catch (SagaOutcomeUnknownException e) {
+            mayBeActive = true;
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.concurrent.Interrupts;
+import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.saga.SagaKeyTable.Row;
+import io.assent.protocol.api.Sha256;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The idempotency keys of this application's sagas. In the background, it renews the leases of the running executions,
+ * and deletes the rows of forgotten sagas.
+ *
+ * <p>A lease keeps a repeated call from disturbing an execution that is only slow. It serves progress alone: a saga is
+ * also safe if a frozen execution continues after its lease has expired. This class is thread-safe.
+ */
+public final class SagaKeys implements AutoCloseable {
+
+    private static final int RENEWALS_PER_LEASE = 4;
+    private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
+    private static final Logger LOG = LoggerFactory.getLogger(SagaKeys.class);
+
+    private final SagaKeyTable table;
+    private final @Nullable String application;
+    private final RequestSessions sessions;
+    private final SagaKeyCleanup cleanup;
+    private final Duration leaseTime;
+    private final Duration renewalInterval;
+
+    /** One for each thread that is running a saga with a key. */
+    private final Set<Lease> leases = ConcurrentHashMap.newKeySet();
+
+    private final ScheduledExecutorService scheduler =
+            Executors.newScheduledThreadPool(2, BackgroundThreads.platform("assent-saga-keys-"));
+
+    /** The lease of one execution. Most executions end before its first renewal. */
+    final class Lease {
+
+        private final Row row;
+        private final Deadline firstRenewal = Deadline.in(renewalInterval);
+
+        private Lease(Row row) {
+            this.row = row;
+        }
+
+        private void renew() {
+            if (firstRenewal.isOver()) {
+                record(Instant.now().toEpochMilli());
+            }
+        }
+
+        /**
+         * Stops the renewals.
+         *
+         * @param mayBeActive whether the saga may not have ended, so that the next call should resume it at once
+         */
+        void end(boolean mayBeActive) {
+            leases.remove(this);
+            if (mayBeActive) {
+                sessions.releaseConnections();
+                Interrupts.postponed(() -> record(0));
+            }
+        }
+
+        private boolean record(long runningAt) {
+            try {
+                table.setRunningAt(row, runningAt);
+                return true;
+            } catch (RuntimeException e) {
+                LOG.warn("Failed to update the lease of a saga with an idempotency key: saga={}", row.saga(), e);
+                return false;
+            }
+        }
+    }
+
+    /**
+     * Starts the background work.
+     *
+     * @param application the name that scopes the keys, or null
+     */
+    public SagaKeys(
+            SagaKeyTable table, LraClient coordinators, @Nullable String application, Supplier<OrmSupport> orm) {
+        this.table = table;
+        this.application = application;
+        this.sessions = new RequestSessions(orm, () -> true);
+        this.cleanup = new SagaKeyCleanup(table, coordinators.requests());
+        this.leaseTime = coordinators.requests().timeout();
+        this.renewalInterval = leaseTime.dividedBy(RENEWALS_PER_LEASE);
+        repeat(() -> leases.forEach(Lease::renew), renewalInterval);
+        repeat(this::deleteForgotten, CLEANUP_INTERVAL);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The tasks log their failures.
+    private void repeat(Runnable task, Duration interval) {
+        scheduler.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns the table, after the thread has returned any idle connection. It would otherwise hold two of one pool. */
+    SagaKeyTable table() {
+        sessions.releaseConnections();
+        return table;
+    }
+
+    /** Returns the stored form of a key. */
+    String hashOf(String key) {
+        return hash(application + "\n" + key);
+    }
+
+    static String hash(String text) {
+        return HexFormat.of().formatHex(Sha256.of(text));
+    }
+
+    /** Returns how long after its last renewal a saga counts as abandoned. */
+    Duration leaseTime() {
+        return leaseTime;
+    }
+
+    /** Begins to renew the lease of a row that the caller has just written. */
+    Lease lease(Row row) {
+        Lease lease = new Lease(row);
+        leases.add(lease);
+        return lease;
+    }
+
+    /** Deletes the rows of the sagas that the coordinators have forgotten. */
+    public void deleteForgotten() {
+        try {
+            boolean more = true;
+            while (more && !scheduler.isShutdown()) {
+                more = cleanup.cleanBatch();
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to delete the idempotency keys of forgotten sagas. The cleanup is repeated later.", e);
+        }
+    }
+
+    /** Stops the background work without an interrupt, which would make H2 close the database file. */
+    @Override
+    public void close() {
+        scheduler.shutdown();
+        try {
+            boolean unused = scheduler.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
