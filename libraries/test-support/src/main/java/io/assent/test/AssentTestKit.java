@@ -7,6 +7,7 @@ import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,23 @@ public final class AssentTestKit {
      */
     public void delayOnce(String name, Point point, Duration delay) {
         running().faults().arm(name, point, requirePositive(delay, "delay"));
+    }
+
+    /**
+     * Ends the execution of the next saga method that reaches the point, as a crash of its service would. The step throws,
+     * no further step runs, and the saga is neither closed nor cancelled. If it has an {@linkplain
+     * io.assent.participant.saga.Saga#idempotencyKey idempotency key}, the next call resumes it at once. Each call arms
+     * one crash. The test fails if the point is not reached.
+     *
+     * @param step the name of a saga step
+     * @param point {@link Point#BEFORE_STEP} or {@link Point#AFTER_STEP}
+     * @since 0.1.0
+     */
+    public void crashOnce(String step, Point point) {
+        if (point != Point.BEFORE_STEP && point != Point.AFTER_STEP) {
+            throw new IllegalArgumentException("A crash needs the point BEFORE_STEP or AFTER_STEP, but has " + point);
+        }
+        running().faults().armCrash(step, point);
     }
 
     /**
@@ -139,6 +157,11 @@ public final class AssentTestKit {
         if (running != null) {
             running.sagas().add(saga);
         }
+    }
+
+    /** Returns the faults of the running test, if there is one. */
+    Optional<Faults> faults() {
+        return Optional.ofNullable(test).map(RunningTest::faults);
     }
 
     /** Applies the fault that the running test has armed for the point, if any, and returns whether it is a failure. */

@@ -2,8 +2,10 @@ package io.assent.test;
 
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaOutcomeUnknownException;
+import java.util.Objects;
 
-/** Reports sagas to the running test, and makes steps and compensations fail or wait at the points that it has armed. */
+/** Reports sagas to the running test, and makes steps and compensations fail, crash or wait at the points that it has armed. */
 final class SagaFaults implements SagaObserver {
 
     private final AssentTestKit kit;
@@ -18,7 +20,25 @@ final class SagaFaults implements SagaObserver {
     }
 
     @Override
+    public void beforeEnd(SagaContext saga) {
+        kit.faults().filter(faults -> faults.hasCrashed(saga)).ifPresent(faults -> {
+            if (TestSagas.isTopLevel(saga)) {
+                faults.restart(saga);
+            }
+            throw new SagaOutcomeUnknownException(saga.url(), crashOf(saga), null);
+        });
+    }
+
+    private static String crashOf(SagaContext saga) {
+        return "The test injected a crash into the saga " + saga + ", which stays active";
+    }
+
+    @Override
     public void beforeStep(String step) {
+        SagaContext saga = Objects.requireNonNull(SagaContext.current());
+        if (kit.faults().filter(faults -> faults.hasCrashed(saga)).isPresent()) {
+            throw new IllegalStateException(crashOf(saga));
+        }
         pass(step, Point.BEFORE_STEP);
     }
 

@@ -38,9 +38,13 @@ final class TestSagas {
                 .toList();
     }
 
+    static boolean isTopLevel(SagaContext saga) {
+        return !saga.url().contains("ParentLRA=");
+    }
+
     void assertLast(SagaStatus expected) {
         SagaContext last = all().reversed().stream()
-                .filter(saga -> !saga.url().contains("ParentLRA="))
+                .filter(TestSagas::isTopLevel)
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("Expected a " + expected + " saga, but this test has none."));
         Optional<SagaStatus> actual = coordinator.statusOf(last);

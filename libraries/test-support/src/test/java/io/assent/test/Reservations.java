@@ -22,6 +22,11 @@ class Reservations {
         void place(Runnable work) {
             work.run();
         }
+
+        @Saga(idempotencyKey = "#p0")
+        void placeOnce(String order, Runnable work) {
+            work.run();
+        }
     }
 
     Reservations(JdbcClient jdbc) {
