@@ -211,6 +211,11 @@
                 </dependency>
                 <dependency>
                     <groupId>org.springframework.kafka</groupId>
+                    <artifactId>spring-kafka</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.springframework.kafka</groupId>
                     <artifactId>spring-kafka-test</artifactId>
                     <exclusions>
                         <exclusion>

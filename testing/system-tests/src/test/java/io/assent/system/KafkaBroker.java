@@ -5,9 +5,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 
 /** A Kafka broker in this JVM, on a free loopback port, with the topic {@value #TOPIC}. */
@@ -26,6 +30,17 @@ public final class KafkaBroker implements AutoCloseable {
     /** Returns the command-line argument that points a service to the broker. */
     public String argument() {
         return "--spring.kafka.bootstrap-servers=" + broker.getBrokersAsString();
+    }
+
+    /** Appends a message to the topic. */
+    public void send(String value) {
+        Map<String, Object> settings = Map.of("bootstrap.servers", broker.getBrokersAsString());
+        try (KafkaProducer<String, String> producer =
+                new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>(TOPIC, value)).get();
+        } catch (InterruptedException | ExecutionException e) {
+            throw new IllegalStateException("Failed to send a message", e);
+        }
     }
 
     /** Returns the values of all messages in the topic. */

@@ -11,19 +11,16 @@ import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Repository;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.File;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -77,7 +74,7 @@ class PolyglotSagasIT {
                 List.of("--assent.lra.url=http://127.0.0.1:${server.port}/lra-coordinator")));
         services.add(startSpring());
         for (ClientLibrary library : ClientLibrary.values()) {
-            services.add(start(library));
+            services.add(servers.start(ClientLedgers.create(library, newDatabase(), nodes, directory)));
         }
         services.forEach(PolyglotSagasIT::awaitHealthy);
     }
@@ -233,24 +230,5 @@ class PolyglotSagasIT {
                 "--assent.participant.id=spring",
                 Coordinators.argumentFor(nodes));
         return servers.start("spring", Ports.freeUrl(), Timeouts.withLongServiceTimeouts(program), arguments);
-    }
-
-    private Server start(ClientLibrary library) {
-        Path clients = Repository.path("clients");
-        library.install(clients);
-        String name = library.name().toLowerCase(Locale.ROOT);
-        URI url = Ports.freeUrl();
-        URI database = URI.create(newDatabase().substring("jdbc:".length()));
-        List<String> command = new ArrayList<>(List.of(
-                "env",
-                "PORT=" + url.getPort(),
-                "DATABASE_URL=postgresql://" + database.getAuthority() + database.getPath(),
-                "PGUSER=" + DatabaseServer.USER,
-                "PGPASSWORD=" + DatabaseServer.PASSWORD,
-                "ASSENT_COORDINATORS="
-                        + Coordinators.join(nodes.stream().map(Server::url).toList()),
-                "ASSENT_PARTICIPANT=" + name));
-        command.addAll(library.example(clients, "saga_ledger"));
-        return servers.start(new Server(name, url, command, directory));
     }
 }

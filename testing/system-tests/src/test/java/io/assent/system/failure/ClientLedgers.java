@@ -1,0 +1,40 @@
+package io.assent.system.failure;
+
+import io.assent.launcher.ClientLibrary;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.Repository;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Creates the servers of the clients' example {@code saga_ledger}. */
+final class ClientLedgers {
+
+    private ClientLedgers() {}
+
+    /** Installs the library, and returns its ledger on the PostgreSQL database with this JDBC URL. */
+    static Server create(ClientLibrary library, String jdbcUrl, List<Server> coordinators, Path directory) {
+        Path clients = Repository.path("clients");
+        library.install(clients);
+        String name = library.name().toLowerCase(Locale.ROOT);
+        URI url = Ports.freeUrl();
+        URI database = URI.create(jdbcUrl.substring("jdbc:".length()));
+        List<String> command = new ArrayList<>(List.of(
+                "env",
+                "PORT=" + url.getPort(),
+                "DATABASE_URL=postgresql://" + database.getAuthority() + database.getPath(),
+                "PGUSER=" + DatabaseServer.USER,
+                "PGPASSWORD=" + DatabaseServer.PASSWORD,
+                "ASSENT_COORDINATORS="
+                        + Coordinators.join(
+                                coordinators.stream().map(Server::url).toList()),
+                "ASSENT_PARTICIPANT=" + name));
+        command.addAll(library.example(clients, "saga_ledger"));
+        return new Server(name, url, command, directory);
+    }
+}

@@ -1,0 +1,14 @@
+package io.assent.system.failure;
+
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+
+/** Runs the {@link ResumedSagasContract} with the agency on PostgreSQL. */
+@SystemTest
+class PostgresResumedSagasIT extends ResumedSagasContract {
+
+    @Override
+    DatabaseServer engine() {
+        return DatabaseServer.postgres();
+    }
+}
