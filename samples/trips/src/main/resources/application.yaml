@@ -23,6 +23,9 @@ spring:
       connect-timeout: 2s
       read-timeout: 10s
 
+# A repeated request resumes the saga of a crashed agency after this time.
+assent.initiator.timeout: 10s
+
 server:
   address: 127.0.0.1
   port: 8096

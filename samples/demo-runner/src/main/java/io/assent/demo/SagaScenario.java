@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The saga demo: clients book trips at three services while the leader and each service are killed. It ends with an
- * audit of the three databases.
+ * The saga demo: clients book trips at three services while the leader and each service are killed, and repeat their
+ * requests with an idempotency key. It ends with an audit of the three databases.
  */
 final class SagaScenario {
 
@@ -43,6 +43,7 @@ final class SagaScenario {
         load.start();
         load.awaitBookings();
         output.event("Clients book trips. The hotel rejects one party in five, whose other bookings are compensated.");
+        output.event("After any other failure, a client repeats its request with the same idempotency key.");
         killLeader();
         cluster.services().forEach(this::killAndRestart);
         return audit(load.stop());
@@ -66,6 +67,12 @@ final class SagaScenario {
         client.awaitReady(service);
         load.awaitBookings();
         output.event("The " + service.name() + " is ready again, and trips are booked.");
+        if (service.equals(cluster.agency())) {
+            List<String> resumed = cluster.resumedSagas();
+            output.event(
+                    "Sagas that a repeated request has resumed, keeping their finished steps: " + resumed.size() + ".");
+            resumed.stream().findFirst().ifPresent(saga -> output.event("The console shows one of them: " + saga));
+        }
     }
 
     private void killDuringSagas(Server victim, Server service) {
@@ -89,18 +96,18 @@ final class SagaScenario {
         output.heading("Stopping the services and reading their databases with SQL");
         ChildProcess.stopAll(cluster.services());
         TripAudit audit = TripAudit.read(cluster.databases());
-        Predicate<String> unanswered = trip -> results.get(trip) == TripLoad.Result.UNKNOWN;
+        Predicate<String> repeated = load::wasRepeated;
         output.line("");
-        count("Trips complete", audit, audit::isComplete);
-        count("  whose client got no answer", audit, unanswered.and(audit::isComplete));
-        count("Trips fully compensated", audit, audit::isCompensated);
-        count("  whose client got no answer", audit, unanswered.and(audit::isCompensated));
-        count("Trips partly booked", audit, trip -> !audit.isComplete(trip) && !audit.isCompensated(trip));
+        count("Trips booked exactly once", audit, audit::isComplete);
+        count("  after a repeated request", audit, repeated.and(audit::isComplete));
+        count("Trips rejected and compensated", audit, audit::isCompensated);
+        count("  after a repeated request", audit, repeated.and(audit::isCompensated));
+        count("Trips booked partly or twice", audit, trip -> !audit.isComplete(trip) && !audit.isCompensated(trip));
         List<String> violations = new ArrayList<>(audit.violations(results));
         if (audit.trips().keySet().stream().noneMatch(audit::isCompensated)) {
             violations.add("No trip was compensated, so the run shows nothing.");
         }
-        return output.verdict(violations, "every trip is either complete or fully compensated.");
+        return output.verdict(violations, "every trip is booked exactly once, or rejected and fully compensated.");
     }
 
     private void count(String title, TripAudit audit, Predicate<String> condition) {
@@ -114,9 +121,10 @@ final class SagaScenario {
         cluster.services().forEach(Server::start);
         cluster.services().forEach(client::awaitReady);
         output.runningServers(cluster.all());
-        output.line("Book a trip, and one that the hotel rejects:");
+        output.line("Book a trip, and one that the hotel rejects. Repeating the first request books nothing more:");
         for (int travelers : List.of(2, TripCluster.HOTEL_CAPACITY + 1)) {
-            output.line("  curl -si -H 'Content-Type: application/json' "
+            output.line("  curl -si -H 'Content-Type: application/json' -H 'Idempotency-Key: party-of-" + travelers
+                    + "' "
                     + cluster.agency().url() + "/trips -d '{\"id\":\"party-of-" + travelers + "\",\"travelers\":"
                     + travelers + "}'");
         }

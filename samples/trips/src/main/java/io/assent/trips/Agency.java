@@ -7,12 +7,14 @@ import jakarta.validation.Valid;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientException;
@@ -34,10 +36,15 @@ class Agency {
                 Objects.requireNonNull(properties.hotel(), "Set trips.hotel"));
     }
 
-    /** The timeout is short, because the bookings of a crashed agency are compensated only when it expires. */
+    /**
+     * A client that repeats its request with the same key resumes the saga after a crash, and never books twice. Without
+     * a key, the bookings of a crashed agency are compensated when the timeout expires.
+     */
     @PostMapping("/trips")
-    @Saga(name = "trip", key = "#trip.id", timeout = "10s")
-    void book(@Valid @RequestBody Trip trip) {
+    @Saga(name = "trip", key = "#trip.id", idempotencyKey = "#request", timeout = "2m")
+    void book(
+            @Valid @RequestBody Trip trip,
+            @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String request) {
         bookings.book(trip);
         for (URI supplier : suppliers) {
             http.post().uri(supplier + "/bookings").body(trip).retrieve().toBodilessEntity();

@@ -39,12 +39,16 @@ public record TripAudit(int services, Map<String, List<Booking>> trips) {
         return new TripAudit(databases.size(), trips);
     }
 
-    /** Returns whether each service has exactly one booking of the trip, and none is compensated. */
+    /** Returns whether each service has exactly one booking of the trip in effect, and any others were compensated once. */
     public boolean isComplete(String trip) {
         List<Booking> bookings = trips.getOrDefault(trip, List.of());
-        return bookings.size() == services
-                && bookings.stream().map(Booking::service).distinct().count() == services
-                && bookings.stream().allMatch(booking -> booking.cancellations() == 0);
+        List<String> inEffect = bookings.stream()
+                .filter(booking -> booking.cancellations() == 0)
+                .map(Booking::service)
+                .toList();
+        return inEffect.size() == services
+                && inEffect.stream().distinct().count() == services
+                && bookings.stream().allMatch(booking -> booking.cancellations() <= 1);
     }
 
     /** Returns whether the trip has bookings, and each was compensated exactly once. */
@@ -52,7 +56,7 @@ public record TripAudit(int services, Map<String, List<Booking>> trips) {
         return trips.containsKey(trip) && trips.get(trip).stream().allMatch(booking -> booking.cancellations() == 1);
     }
 
-    /** Returns a line for each trip that is partly booked, or whose state contradicts what its client was told. */
+    /** Returns a line for each trip that is booked partly or twice, or whose state contradicts what its client was told. */
     public List<String> violations(Map<String, TripLoad.Result> results) {
         List<String> violations = new ArrayList<>();
         trips.forEach((trip, bookings) -> {

@@ -5,11 +5,15 @@ import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Coordinators;
 import io.assent.launcher.Host;
 import io.assent.launcher.Server;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Three coordinators, and the sample travel application as an agency, an airline and a hotel. */
@@ -17,6 +21,8 @@ public final class TripCluster implements AutoCloseable {
 
     /** The hotel rejects larger parties, after the agency and the airline have booked them. */
     public static final int HOTEL_CAPACITY = 4;
+
+    private static final Pattern RESUMED = Pattern.compile("Resumed a saga .* saga=(\\w+)");
 
     private final List<Server> coordinators;
     private final List<BankDatabase> databases;
@@ -73,6 +79,18 @@ public final class TripCluster implements AutoCloseable {
     /** Returns the number of the service's steps whose sagas have not finished, or empty if it does not respond. */
     public Optional<Integer> pendingSteps(Server service) {
         return client.get(service, "/actuator/pending", Pending.class).map(Pending::steps);
+    }
+
+    /** Returns the IDs of the sagas that the agency has resumed, according to its log. */
+    public List<String> resumedSagas() {
+        try {
+            return RESUMED.matcher(Files.readString(agency().log(), StandardCharsets.ISO_8859_1))
+                    .results()
+                    .map(match -> match.group(1))
+                    .toList();
+        } catch (IOException e) {
+            throw new DemoException("Failed to read the agency's log: " + e.getMessage(), e);
+        }
     }
 
     public List<Server> coordinators() {

@@ -3,6 +3,7 @@ package io.assent.demo.cluster;
 import io.assent.launcher.Polling;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,11 +13,15 @@ import org.springframework.http.MediaType;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientException;
 
-/** Concurrent clients that book trips at the agency until they are stopped. One party in five is too large. */
+/**
+ * Concurrent clients that book trips at the agency until they are stopped. One party in five is too large. A client
+ * repeats its request, with the same idempotency key, until the trip is booked or the party is rejected.
+ */
 public final class TripLoad {
 
     private static final int CLIENTS = 8;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration RETRY_AFTER_STOP = Duration.ofMillis(100);
 
     private final RestClient http =
             ClusterClient.restClient(Duration.ofMinutes(1)).build();
@@ -24,6 +29,7 @@ public final class TripLoad {
     private final Map<String, Result> results = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private final AtomicInteger booked = new AtomicInteger();
+    private final Set<String> repeated = ConcurrentHashMap.newKeySet();
     private final Pace pace = new Pace();
     private final ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
 
@@ -51,7 +57,7 @@ public final class TripLoad {
         while (pace.awaitTurn(client, result == Result.BOOKED)) {
             int number = numbers.incrementAndGet();
             String trip = "trip-" + number;
-            result = book(trip, 1 + number % (TripCluster.HOTEL_CAPACITY + 1));
+            result = bookWithRetries(client, trip, 1 + number % (TripCluster.HOTEL_CAPACITY + 1));
             results.put(trip, result);
             if (result == Result.BOOKED) {
                 booked.incrementAndGet();
@@ -59,10 +65,23 @@ public final class TripLoad {
         }
     }
 
+    private Result bookWithRetries(int client, String trip, int travelers) {
+        Result result = book(trip, travelers);
+        while (result == Result.UNKNOWN || (result == Result.CANCELLED && travelers <= TripCluster.HOTEL_CAPACITY)) {
+            repeated.add(trip);
+            if (!pace.awaitTurn(client, false)) {
+                Polling.pause(RETRY_AFTER_STOP);
+            }
+            result = book(trip, travelers);
+        }
+        return result;
+    }
+
     private Result book(String trip, int travelers) {
         try {
             return http.post()
                     .uri(cluster.agency().url() + "/trips")
+                    .header("Idempotency-Key", trip)
                     .contentType(MediaType.APPLICATION_JSON)
                     .body(Map.of("id", trip, "travelers", travelers))
                     .exchangeForRequiredValue((request, response) -> switch (response.getStatusCode()
@@ -78,12 +97,20 @@ public final class TripLoad {
 
     /**
      * Brings the load to full speed. Waits for more bookings than there are clients, so that at least one began after
-     * this call.
+     * this call, and for the trips that are being repeated.
      */
     public void awaitBookings() {
         pace.speedUp();
         int before = booked.get();
-        Polling.until("trips are booked again", TIMEOUT, () -> booked.get() > before + CLIENTS);
+        Polling.until(
+                "trips are booked again",
+                TIMEOUT,
+                () -> booked.get() > before + CLIENTS && results.keySet().containsAll(repeated));
+    }
+
+    /** Returns whether the trip's client has sent its request more than once. */
+    public boolean wasRepeated(String trip) {
+        return repeated.contains(trip);
     }
 
     /** Stops sending requests, waits for the outstanding responses, and returns the result of each trip. */
