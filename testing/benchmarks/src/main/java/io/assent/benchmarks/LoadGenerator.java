@@ -16,6 +16,7 @@ import io.assent.benchmarks.stage.Settings;
 import io.assent.benchmarks.stage.StartupStage;
 import io.assent.benchmarks.stage.StatementStage;
 import io.assent.benchmarks.stage.TransferStage;
+import io.assent.benchmarks.stage.TripStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +108,7 @@ public final class LoadGenerator {
             case PEERS -> new PeerStage(settings, pinning, directory).run(report);
             case PAUSES -> PauseStage.run(settings, pinning, directory, report);
             case SAGAS -> new SagaStage(settings, pinning, directory).run(report);
+            case TRIPS -> new TripStage(settings, pinning, directory).run(report);
             case TRANSFERS, PRODUCTION, ALTERNATIVES ->
                 new TransferStage(TransferStage.Comparison.valueOf(stage.name()), settings, pinning, directory)
                         .run(report);

@@ -17,6 +17,7 @@ enum Stage {
     STARTUP,
     PAUSES,
     SAGAS,
+    TRIPS,
     CLIENTS,
     CONTENTION,
     STATEMENTS,
@@ -95,6 +96,20 @@ enum Stage {
                         "1s",
                         "window",
                         "4s");
+            case TRIPS ->
+                Map.of(
+                        "nodes",
+                        "1",
+                        "jvm",
+                        "-XX:TieredStopAtLevel=1",
+                        "warm-up",
+                        "30s",
+                        "ramp",
+                        "1s",
+                        "window",
+                        "4s",
+                        "rounds",
+                        "7");
             // The JIT compilers of two banks and a coordinator compete with the load.
             case TRANSFERS, ALTERNATIVES ->
                 Map.of(

@@ -9,6 +9,7 @@ public enum Target {
     THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
     SAGA_THROUGHPUT("sagas", "Saga throughput of three nodes relative to Narayana, 64 callers"),
+    KEYED_SAGA_THROUGHPUT("trips", "Throughput of sagas with an idempotency key relative to those without, 16 callers"),
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
     LOWEST_GOODPUT("overload", "Goodput with plain REST in the worst round"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
@@ -40,6 +41,7 @@ public enum Target {
             case THROUGHPUT_OF_64 -> Limit.atLeast(5, " x");
             case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");
             case SAGA_THROUGHPUT -> Limit.atLeast(1, " x");
+            case KEYED_SAGA_THROUGHPUT -> Limit.atLeast(0.8, " x");
             case GOODPUT -> Limit.atLeast(80, "%");
             case LOWEST_GOODPUT -> Limit.atLeast(70, "%");
             case REJECTION -> Limit.atMost(100, " ms");

@@ -43,7 +43,7 @@ public final class SagaStage {
     private static final String CPU = "coordinators";
 
     /** With port 0, each node names itself in the URL of a saga. The callers use only the path. */
-    private static final String ROUTES_ON = "--assent.lra.url=http://127.0.0.1:0/lra-coordinator";
+    static final String ROUTES_ON = "--assent.lra.url=http://127.0.0.1:0/lra-coordinator";
 
     /** The coordinators and the nodes that receive requests, in execution order. */
     private enum Variant {
