@@ -21,6 +21,8 @@ public final class YesVotingParticipant implements AutoCloseable {
     /** One entry for each COMMIT that a branch has received: the transaction ID, a space and the branch. */
     private final Set<String> commits = ConcurrentHashMap.newKeySet();
 
+    private volatile boolean ignoresCommits;
+
     /** Starts a participant that receives messages at every path. Port 0 selects a free port. */
     public YesVotingParticipant(String address, int port) throws IOException {
         server = HttpServer.create(new InetSocketAddress(address, port), 0);
@@ -37,9 +39,20 @@ public final class YesVotingParticipant implements AutoCloseable {
         return commits.contains(transaction + " " + branch);
     }
 
+    /** Sets whether COMMIT is ignored, which leaves its branch in doubt. */
+    public void ignoreCommits(boolean ignores) {
+        ignoresCommits = ignores;
+    }
+
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
-            JsonNode messages = JSON.readTree(exchange.getRequestBody()).path("messages");
+            ArrayNode messages = JSON.createArrayNode();
+            JSON.readTree(exchange.getRequestBody())
+                    .path("messages")
+                    .valueStream()
+                    .filter(message ->
+                            !ignoresCommits || !message.path("type").asString().equals("COMMIT"))
+                    .forEach(messages::add);
             for (JsonNode message : messages) {
                 if (message.path("type").asString().equals("COMMIT")) {
                     commits.add(message.path("transaction").asString() + " "

@@ -7,6 +7,7 @@ import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.ClusterVersion;
+import io.assent.system.FailoverDrill;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -104,6 +105,7 @@ class RollingUpgradeIT {
         load.verify();
         cluster.lead(second);
         load.verify();
+        FailoverDrill.run(cluster.nodes().members());
         System.out.println("Upgraded from " + release + " with " + load);
     }
 
@@ -116,6 +118,7 @@ class RollingUpgradeIT {
                 0, cluster.status(0).at("/nodes/0/supportedClusterVersion").asInt());
 
         replaceAll(node -> cluster.start(node, current));
+        cluster.nodes().verifyFailover();
         replaceAll(node -> cluster.rollBack(node, release));
     }
 

@@ -9,6 +9,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
+import io.assent.system.FailoverDrill;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -93,8 +94,8 @@ class MovedHostIT {
     void aCoordinatorIsReachedAtItsNewAddress() throws IOException {
         List<Integer> ports = Ports.free(6);
         Files.writeString(hostsFile(), "n3.test 127.0.0.1");
-        startNode(1, ports, "127.0.0.1");
-        startNode(2, ports, "127.0.0.1");
+        Server first = startNode(1, ports, "127.0.0.1");
+        Server second = startNode(2, ports, "127.0.0.1");
         Server moving = startNode(3, ports, "127.0.0.1");
         servers.awaitReady();
 
@@ -108,6 +109,7 @@ class MovedHostIT {
                 "n1 reports the moved node as up",
                 Timeouts.CONDITION,
                 () -> reportsMovedNodeUp("http://127.0.0.1:" + ports.get(0)));
+        FailoverDrill.run(List.of(first, second, moved));
     }
 
     private boolean reportsMovedNodeUp(String url) {

@@ -3,6 +3,7 @@ package io.assent.system.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.launcher.Coordinators;
 import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
@@ -10,6 +11,7 @@ import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.ClusterVersion;
+import io.assent.system.FailoverDrill;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +71,9 @@ class OperatorToolIT {
             restoreFromSurvivor(servers);
 
             assertThat(assent(OK, "transactions show --local " + id)).containsPattern("Outcome +COMMITTED");
+            FailoverDrill.run(
+                    nodes,
+                    (method, url, json) -> PlainHttp.send(method, url, json, "Authorization", "Bearer " + SECRET));
         }
     }
 
@@ -136,12 +142,21 @@ class OperatorToolIT {
         nodes.getFirst().kill();
         assertThat(assent(DEGRADED, "backup verify last")).contains("is intact", "groups=2");
 
-        endpoint = Ports.freeUrl();
-        List<String> restore = List.of(
-                "--assent.cluster.groups=2", "--assent.cluster.restore=" + directory.resolve("last"), SECRET_ARGUMENT);
-        Node node = new Node("restored", endpoint);
-        servers.start(node.id(), endpoint, program(), node.arguments(directory, restore))
-                .awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(endpoint + "/actuator/health/readiness") == 200);
+        List<Node> listed = Stream.of("r1", "r2", "r3")
+                .map(id -> new Node(id, Ports.freeUrl()))
+                .toList();
+        endpoint = listed.getFirst().url();
+        nodes.clear();
+        for (Node node : listed) {
+            List<String> arguments = new ArrayList<>(Coordinators.listing(listed));
+            arguments.addAll(List.of("--assent.cluster.groups=2", SECRET_ARGUMENT));
+            arguments.add(
+                    nodes.isEmpty()
+                            ? "--assent.cluster.restore=" + directory.resolve("last")
+                            : "--assent.cluster.join=" + endpoint);
+            nodes.add(servers.start(node.id(), node.url(), program(), node.arguments(directory, arguments)));
+        }
+        nodes.forEach(node -> node.awaitReady(Timeouts.CONDITION, node::reportsReady));
     }
 
     private static List<String> program() {

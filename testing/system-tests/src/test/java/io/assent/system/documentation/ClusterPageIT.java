@@ -11,14 +11,19 @@ import io.assent.protocol.FullTierPart;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
+import io.assent.system.FailoverDrill;
+import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
+import io.assent.transport.RotatingSecret;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.util.function.ThrowingConsumer;
 
 /**
  * Tests that the manual's cluster setup works as written. Each test starts three nodes from the page's code blocks, and
@@ -49,29 +55,44 @@ class ClusterPageIT {
     @Test
     @FullTierTest
     void clusterWithoutASecretFormsAndCommits() throws IOException {
-        assertClusterCommits(List.of(), "");
+        assertClusterCommits(List.of(), "", nodes -> {});
     }
 
     @Test
-    void clusterWithTheSettingsForAPrivateNetworkFormsAndCommits() throws IOException {
+    void clusterWithTheSettingsForAPrivateNetworkCommitsAndFailsOverAfterARotation() throws IOException {
         new RequiredProgram("openssl", "openssl").assumeInstalled();
         List<String> blocks = codeBlocks("On a private network");
         shell(blocks.getFirst()).output();
         List<String> options = blocks.get(1)
                 .lines()
                 .filter(line -> !line.startsWith("#"))
-                .map(property -> "--" + property)
+                .map(property -> "--" + property.replace("*.shop.internal", "127.0.0.1"))
                 .toList();
         String credentials = """
                 %s
                 curl() { command curl %s "$@"; }
                 """.formatted(find("The command-line tool \\| `(.+)`"), find("curl \\| `(.+)`"));
 
-        assertClusterCommits(options, credentials);
+        assertClusterCommits(options, credentials, this::rotateSecretAndFailOver);
+    }
+
+    /** Without TLS, the secret also protects the Raft port. */
+    private void rotateSecretAndFailOver(List<Server> nodes) throws IOException {
+        Path file = directory.resolve("secret");
+        String old = Files.readString(file).strip();
+        String next = "new-" + old;
+        for (String step : List.of(old + " " + next, next + " " + old, next)) {
+            Files.move(Files.writeString(directory.resolve("staged"), step), file, StandardCopyOption.ATOMIC_MOVE);
+            // Any use of a secret after this interval reads its file again.
+            Polling.pause(RotatingSecret.RELOAD_INTERVAL);
+        }
+        FailoverDrill.run(
+                nodes, (method, url, json) -> PlainHttp.send(method, url, json, "Authorization", "Bearer " + next));
     }
 
     /** Starts the nodes with additional options, and runs each check after the shell commands in {@code credentials}. */
-    private void assertClusterCommits(List<String> options, String credentials) throws IOException {
+    private void assertClusterCommits(List<String> options, String credentials, ThrowingConsumer<List<Server>> then)
+            throws IOException {
         new RequiredProgram("curl", "curl").assumeInstalled();
         Files.writeString(
                 directory.resolve("coordinator.yaml"),
@@ -79,8 +100,9 @@ class ClusterPageIT {
         List<String> checks = codeBlocks("Check the cluster");
 
         try (ServerGroup servers = new ServerGroup(directory)) {
+            List<Server> nodes = new ArrayList<>();
             for (String number : find("for n in (.+); do").split(" ", -1)) {
-                servers.start(node(number, options));
+                nodes.add(servers.start(node(number, options)));
             }
             servers.awaitReady();
             Polling.until(
@@ -89,6 +111,7 @@ class ClusterPageIT {
                     () -> shell(credentials + checks.getFirst()).run().succeeded());
 
             assertThat(shell(credentials + checks.getLast()).output()).contains("\"outcome\":\"COMMITTED\"");
+            then.accept(nodes);
         }
     }
 

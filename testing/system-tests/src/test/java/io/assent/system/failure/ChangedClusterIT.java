@@ -7,6 +7,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierPart;
 import io.assent.protocol.FullTierTest;
+import io.assent.system.FailoverDrill;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -69,10 +70,14 @@ class ChangedClusterIT {
         growToThreeNodesAndThreeGroups();
         nodes.awaitEvenLeaders();
         assertThat(nodes.member("n2").log()).content().contains("Installed the leader's snapshot");
+        nodes.verifyFailover();
 
         rejoinsAfterLosingItsData("n1");
+        nodes.verifyFailover();
         fetchesALostCatalogAndAnnouncesANewUrl("n2");
+        nodes.verifyFailover();
         replacesADeadNode("n3", "n4");
+        nodes.verifyFailover();
         shrinksTo("n4", "n1", "n2");
     }
 
@@ -196,6 +201,7 @@ class ChangedClusterIT {
         nodes.join("r2", "r3");
         nodes.addKeys(20);
         nodes.verifyKeys();
+        FailoverDrill.run(nodes.members());
     }
 
     private List<String> restoring(Path backups) {

@@ -12,6 +12,7 @@ import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.state.ClusterVersion;
+import io.assent.system.FailoverDrill;
 import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -142,6 +143,12 @@ public final class ChangingCluster implements AutoCloseable {
     void kill(Server node) {
         members.remove(node);
         node.kill();
+    }
+
+    /** Runs the {@link FailoverDrill}, and restarts the killed node. */
+    public void verifyFailover() {
+        FailoverDrill.run(members).start();
+        awaitReady();
     }
 
     void awaitReady() {

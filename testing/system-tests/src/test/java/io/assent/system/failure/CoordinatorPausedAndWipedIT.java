@@ -9,6 +9,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
+import io.assent.system.FailoverDrill;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -64,6 +65,7 @@ class CoordinatorPausedAndWipedIT {
 
         workload.verifyFinalState();
         observed.verify();
+        FailoverDrill.run(cluster.coordinators());
     }
 
     private List<Server> others(Server coordinator) {

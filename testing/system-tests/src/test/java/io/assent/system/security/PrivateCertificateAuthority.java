@@ -19,12 +19,41 @@ import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 final class PrivateCertificateAuthority {
 
     private static final RequiredProgram OPENSSL = new RequiredProgram("openssl", "openssl");
+    private static final String TRUSTED = "trusted.crt";
 
     private final Path directory;
+    private String issuer = "ca";
 
     PrivateCertificateAuthority(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory);
-        request("ca", "-addext", "keyUsage=critical,keyCertSign");
+        createAuthority();
+        trust(issuer);
+    }
+
+    private void createAuthority() {
+        request(issuer, "-addext", "keyUsage=critical,keyCertSign");
+    }
+
+    /** Issues further certificates from an authority with another name, and trusts both authorities. */
+    void addSuccessor() throws IOException {
+        String previous = issuer;
+        issuer = "successor-of-" + previous;
+        createAuthority();
+        trust(previous, issuer);
+    }
+
+    /** Trusts only the authority that issues the certificates. */
+    void removePredecessor() throws IOException {
+        trust(issuer);
+    }
+
+    private void trust(String... authorities) throws IOException {
+        StringBuilder certificates = new StringBuilder();
+        for (String authority : authorities) {
+            certificates.append(Files.readString(directory.resolve(authority + ".crt")));
+        }
+        Path staged = Files.writeString(directory.resolve("trusted.new"), certificates);
+        Files.move(staged, directory.resolve(TRUSTED), StandardCopyOption.ATOMIC_MOVE);
     }
 
     private void request(String name, String... options) {
@@ -46,9 +75,9 @@ final class PrivateCertificateAuthority {
         request(
                 name,
                 "-CA",
-                file("ca.crt"),
+                file(issuer + ".crt"),
                 "-CAkey",
-                file("ca.key"),
+                file(issuer + ".key"),
                 "-addext",
                 "subjectAltName=IP:127.0.0.1",
                 "-addext",
@@ -66,7 +95,7 @@ final class PrivateCertificateAuthority {
         return List.of(
                 bundle + "keystore.certificate=file:" + file(name + ".pem"),
                 bundle + "keystore.private-key=file:" + file(name + ".pem"),
-                bundle + "truststore.certificate=file:" + file("ca.crt"),
+                bundle + "truststore.certificate=file:" + file(TRUSTED),
                 bundle + "reload-on-update=true",
                 "--spring.ssl.bundle.watch.file.quiet-period=500ms");
     }
@@ -76,7 +105,7 @@ final class PrivateCertificateAuthority {
         String pem = "file:" + file(name + ".pem");
         return SslBundle.of(new PemSslStoreBundle(
                 PemSslStoreDetails.forCertificate(pem).withPrivateKey(pem),
-                PemSslStoreDetails.forCertificate("file:" + file("ca.crt"))));
+                PemSslStoreDetails.forCertificate("file:" + file(TRUSTED))));
     }
 
     /** Returns whether a new connection to the port is served with the server's latest certificate. */

@@ -1,9 +1,11 @@
 package io.assent.system.security;
 
+import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Coordinators;
 import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.system.FailoverDrill;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -53,7 +55,7 @@ final class SecuredCluster implements AutoCloseable {
     private final ServerGroup servers;
     private final Map<String, URI> urls = new HashMap<>();
     private final Map<String, Integer> raftPorts = new HashMap<>();
-    private final HttpClient http;
+    private volatile HttpClient http;
 
     SecuredCluster(Path directory) throws IOException {
         this.directory = directory;
@@ -67,9 +69,27 @@ final class SecuredCluster implements AutoCloseable {
             urls.put(name, URI.create("https://127.0.0.1:" + Ports.free()));
         }
         NODES.forEach(node -> raftPorts.put(node, Ports.free()));
-        this.http = HttpClient.newBuilder()
+        this.http = newClient();
+    }
+
+    private HttpClient newClient() {
+        return HttpClient.newBuilder()
                 .sslContext(authority.bundle("test").createSslContext())
                 .build();
+    }
+
+    /** Restarts the programs that do not reload their trust stores: the banks, which call each other, and this client. */
+    void restartClients() {
+        http.shutdownNow();
+        http = newClient();
+        ChildProcess.stopAll(banks);
+        banks.forEach(Server::start);
+        banks.forEach(bank -> bank.awaitReady(Timeouts.CONDITION, () -> isReady(bank)));
+    }
+
+    /** Runs the {@link FailoverDrill}, which leaves one coordinator dead. */
+    void verifyFailover() {
+        FailoverDrill.run(coordinators, (method, url, json) -> send(method, url, json, as("shop")));
     }
 
     void start() {

@@ -44,7 +44,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +60,7 @@ import tools.jackson.databind.json.JsonMapper;
  * while its certificates and secrets are replaced. {@link SecuredCluster} describes the setup.
  */
 @SystemTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SecuredClusterIT {
 
     private static final List<String> ACCOUNTS = List.of("ann", "bob");
@@ -372,6 +376,31 @@ class SecuredClusterIT {
             assertThat(cluster.send("GET", url, "", retired).statusCode()).isEqualTo(401);
             assertThat(cluster.send("GET", url, "", cluster.as("prometheus")).statusCode())
                     .isEqualTo(200);
+        }
+    }
+
+    /** Runs last, because it follows the renewal and the rotation without a restart, and leaves a coordinator dead. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void failsOverAfterTheAuthorityIsReplaced() throws IOException {
+        cluster.authority.addSuccessor();
+        cluster.restartClients();
+        cluster.authority.issue("test");
+        renewCertificates();
+        cluster.authority.removePredecessor();
+        // A server that presents a later certificate has also reloaded its trust store.
+        renewCertificates();
+
+        cluster.verifyFailover();
+
+        for (Protocol protocol : Protocol.values()) {
+            Polling.until(
+                    "a transfer commits under " + protocol,
+                    Timeouts.CONDITION,
+                    () -> transfer(cluster.banks.getFirst(), cluster.banks.getLast(), "ann", protocol)
+                                            .statusCode()
+                                    / 100
+                            == 2);
         }
     }
 

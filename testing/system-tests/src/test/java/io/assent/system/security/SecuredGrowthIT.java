@@ -50,6 +50,7 @@ class SecuredGrowthIT {
             assertThat(group.slots()).isEqualTo(8192);
         });
         assertThat(beginWithKeys()).isEqualTo(transactions);
+        cluster.verifyFailover();
     }
 
     private LayoutView layout() {
