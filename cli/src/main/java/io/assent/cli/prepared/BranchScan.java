@@ -2,7 +2,7 @@ package io.assent.cli.prepared;
 
 import io.assent.cli.client.Deadline;
 import io.assent.cli.jdbc.Session;
-import io.assent.cli.prepared.ParticipantDatabase.Key;
+import io.assent.cli.prepared.ParticipantDatabase.BranchKey;
 import io.assent.cli.prepared.ParticipantDatabase.Listed;
 import io.assent.protocol.TransactionId;
 import java.sql.SQLException;
@@ -53,7 +53,7 @@ record BranchScan(List<Branch> branches, List<String> warnings) {
                 if (!before.contains(listed.name())) {
                     continue;
                 }
-                Key key = listed.key();
+                BranchKey key = listed.key();
                 if (key != null && owns(database, key)) {
                     branches.add(new Branch(database, key.transaction(), listed.age()));
                     owned.add(listed.name());
@@ -67,7 +67,7 @@ record BranchScan(List<Branch> branches, List<String> warnings) {
         return new BranchScan(branches, others.values().stream().distinct().toList());
     }
 
-    private static String describeOther(ParticipantDatabase database, @Nullable Key key) {
+    private static String describeOther(ParticipantDatabase database, @Nullable BranchKey key) {
         String server = "The server at " + database.session().url().address();
         return key == null
                 ? server + " also has prepared transactions of another transaction manager. They may hold locks too."
@@ -83,7 +83,7 @@ record BranchScan(List<Branch> branches, List<String> warnings) {
         }
     }
 
-    private static boolean owns(ParticipantDatabase database, Key key) {
+    private static boolean owns(ParticipantDatabase database, BranchKey key) {
         try {
             return database.owns(key);
         } catch (SQLException e) {

@@ -29,10 +29,11 @@ record ParticipantDatabase(Session session, String participant) {
      * @param key null if it belongs to another transaction manager
      * @param age the time since the prepare, which only PostgreSQL reports
      */
-    record Listed(String name, @Nullable Key key, @Nullable Duration age) {}
+    record Listed(
+            String name, @Nullable BranchKey key, @Nullable Duration age) {}
 
     /** Identifies a branch. */
-    record Key(TransactionId transaction, String participant) {}
+    record BranchKey(TransactionId transaction, String participant) {}
 
     /** What a database knows about its participant's branch of a transaction. */
     enum State {
@@ -88,7 +89,7 @@ record ParticipantDatabase(Session session, String participant) {
     private static Listed readPostgres(ResultSet row) throws SQLException {
         String name = row.getString(1);
         String[] parts = name.split("_", 3);
-        Key key = name.matches(BranchNames.POSTGRESQL)
+        BranchKey key = name.matches(BranchNames.POSTGRESQL)
                         && parts[2].matches("([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
                 ? keyOf(
                         Base64.getDecoder().decode(parts[1]),
@@ -111,9 +112,10 @@ record ParticipantDatabase(Session session, String participant) {
                 null);
     }
 
-    private static @Nullable Key keyOf(byte[] transaction, byte[] participant) {
+    private static @Nullable BranchKey keyOf(byte[] transaction, byte[] participant) {
         try {
-            return new Key(TransactionId.ofBytes(transaction), new String(participant, StandardCharsets.US_ASCII));
+            return new BranchKey(
+                    TransactionId.ofBytes(transaction), new String(participant, StandardCharsets.US_ASCII));
         } catch (MalformedTransactionIdException e) {
             return null;
         }
@@ -123,7 +125,7 @@ record ParticipantDatabase(Session session, String participant) {
      * Returns whether a listed branch has its records in these tables. One MySQL server can hold several databases with
      * the same participant ID, and only the right one has the branch's uncommitted row.
      */
-    boolean owns(Key branch) throws SQLException {
+    boolean owns(BranchKey branch) throws SQLException {
         return branch.participant().equals(participant)
                 && (session.isPostgres()
                         || session.readUncommitted(() -> row(branch.transaction()))
@@ -131,13 +133,13 @@ record ParticipantDatabase(Session session, String participant) {
     }
 
     Optional<Listed> findPrepared(TransactionId transaction) throws SQLException {
-        Key key = new Key(transaction, participant);
+        BranchKey key = new BranchKey(transaction, participant);
         return list().stream().filter(each -> key.equals(each.key())).findFirst();
     }
 
     /** Reads the facts in the order in which a branch passes through them, so that it is always seen in one. */
     State stateOf(TransactionId transaction) throws SQLException {
-        if (findPrepared(transaction).isPresent() && owns(new Key(transaction, participant))) {
+        if (findPrepared(transaction).isPresent() && owns(new BranchKey(transaction, participant))) {
             return row(transaction)
                     .orElse(decidedMembers(transaction).isPresent() ? State.PRE_COMMITTED : State.PREPARED);
         }

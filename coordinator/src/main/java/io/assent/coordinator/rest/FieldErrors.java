@@ -129,7 +129,6 @@ public final class FieldErrors {
         }
     }
 
-    /** Adds all errors of another instance. */
     /** Returns the operator to record. A named caller can act only under its own name; any other must state one. */
     String operator(@Nullable String by, Caller caller, int maxLength) {
         String name = caller.name();
@@ -143,6 +142,7 @@ public final class FieldErrors {
         return name;
     }
 
+    /** Adds all errors of another instance. */
     void addAll(FieldErrors others) {
         errors.addAll(others.errors);
     }

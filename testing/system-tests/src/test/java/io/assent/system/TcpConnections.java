@@ -26,7 +26,7 @@ final class TcpConnections {
         }
         Set<End> ends = endsIn(servers);
         List<End> shared = ends.stream()
-                .filter(end -> ends.contains(new End(end.peer(), end.local())))
+                .filter(end -> ends.contains(new End(/* local= */ end.peer(), /* peer= */ end.local())))
                 .toList();
         shared.forEach(end -> Command.of("ss", "--kill", "--tcp", "src", end.local(), "dst", end.peer())
                 .run());

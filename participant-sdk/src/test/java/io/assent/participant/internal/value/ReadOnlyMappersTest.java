@@ -28,6 +28,7 @@ class ReadOnlyMappersTest {
         }
     }
 
+    @SuppressWarnings("UnusedVariable") // Jackson reads the field.
     static class WithInterface {
         @JsonProperty(access = READ_ONLY)
         private final Label label;
@@ -40,6 +41,7 @@ class ReadOnlyMappersTest {
         }
     }
 
+    @SuppressWarnings("UnusedVariable") // Only the setter's type matters.
     static class WithOtherType {
         public List<Integer> amounts = List.of(1, 2);
         private transient int total;

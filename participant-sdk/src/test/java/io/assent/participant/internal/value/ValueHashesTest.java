@@ -124,6 +124,7 @@ class ValueHashesTest {
         assertThat(isRetry(new Slot(nine), new Slot(nine.plusSeconds(30)))).isFalse();
     }
 
+    @SuppressWarnings("JavaUtilDate") // Applications still pass such arguments.
     private static Parcel parcel(List<String> tags, List<String> stops, String fee, long sent) {
         return new Parcel(new LinkedHashSet<>(tags), stops, Map.of("post", new BigDecimal(fee)), new Date(sent));
     }
