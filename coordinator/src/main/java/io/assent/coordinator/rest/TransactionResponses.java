@@ -129,8 +129,8 @@ final class TransactionResponses {
             case ACCEPTORS_UNKNOWN ->
                 Problem.of(
                         ProblemType.NOT_READY,
-                        "PAXOS_COMMIT is unavailable until every replica of the group has been"
-                                + " reachable at least once since the group was created. No transaction was"
+                        "PAXOS_COMMIT is unavailable, because a group needs all of its replicas for"
+                                + " its first such transaction and after they change. No transaction was"
                                 + " started. Start all nodes, then retry the same request after the Retry-After"
                                 + " delay. The other protocols need only a majority.");
             case TOO_MANY_BRANCHES ->

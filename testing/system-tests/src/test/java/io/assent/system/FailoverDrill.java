@@ -1,5 +1,14 @@
 package io.assent.system;
 
+import io.assent.protocol.TransactionId;
+import java.util.UUID;
+import java.util.Set;
+import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
+import io.assent.protocol.api.Headers;
+import org.awaitility.Awaitility;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Polling;
@@ -25,29 +34,44 @@ public final class FailoverDrill {
 
     private static final List<String> BRANCHES = List.of("drill-a", "drill-b");
 
-    /** Sends a request with the credentials of an initiator. */
+    /** Sends a request with these headers. */
     @FunctionalInterface
     public interface Client {
-        HttpResponse<String> send(String method, String url, String json) throws IOException;
+        HttpResponse<String> send(String method, String url, String json, Map<String, String> headers) throws IOException;
+    }
+
+    /** Appears in the message of a timeout. */
+    private record Response(int status, JsonNode body) {
+
+        Response(HttpResponse<String> response) {
+            this(response.statusCode(), JsonMapper.shared().readTree(response.body()));
+        }
     }
 
     private final Client client;
+    private final Map<String, String> credentials;
     private final YesVotingParticipant participant;
 
-    private FailoverDrill(Client client, YesVotingParticipant participant) {
+    private FailoverDrill(Client client, Map<String, String> credentials, YesVotingParticipant participant) {
+        this.credentials = credentials;
         this.client = client;
         this.participant = participant;
     }
 
     /** Runs the drill on coordinators that need no credentials, and returns the killed node. */
     public static Server run(List<Server> coordinators) {
-        return run(coordinators, PlainHttp::send);
+        return run(coordinators, FailoverDrill::sendPlain, Map.of());
+    }
+
+    /** Runs the drill on coordinators that share a secret, and returns the killed node. */
+    public static Server run(List<Server> coordinators, String secret) {
+        return run(coordinators, FailoverDrill::sendPlain, Map.of("Authorization", "Bearer " + secret));
     }
 
     /** Runs the drill on the coordinators, which are named after their node IDs, and returns the killed node. */
-    public static Server run(List<Server> coordinators, Client client) {
+    public static Server run(List<Server> coordinators, Client client, Map<String, String> credentials) {
         try (YesVotingParticipant participant = new YesVotingParticipant("127.0.0.1", 0)) {
-            return new FailoverDrill(client, participant)
+            return new FailoverDrill(client, credentials, participant)
                     .killLeaderOf(coordinators.stream().filter(Server::isAlive).toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -57,6 +81,7 @@ public final class FailoverDrill {
     private Server killLeaderOf(List<Server> nodes) {
         Server leader = awaitLeaderThatCanFailOver(nodes);
         List<Server> survivors = nodes.stream().filter(node -> node != leader).toList();
+        usePaxosCommitInEveryGroup(leader);
         participant.ignoreCommits(true);
         List<String> inDoubt = commitUnderEveryProtocol(leader);
 
@@ -86,6 +111,23 @@ public final class FailoverDrill {
                 .orElseThrow();
     }
 
+    /** A group's first such transaction needs all replicas. The idempotency keys spread the requests over the groups. */
+    private void usePaxosCommitInEveryGroup(Server node) {
+        int groups = await("GET", node, "/v1/cluster", "", any -> true).path("groups").size();
+        Set<Integer> used = new HashSet<>();
+        Polling.until("every group has used PAXOS_COMMIT", Timeouts.CONDITION, () -> {
+            Map<String, String> key = Map.of(Headers.IDEMPOTENCY_KEY, UUID.randomUUID().toString());
+            send("POST", node, "/v1/transactions", "{\"protocol\":\"PAXOS_COMMIT\"}", key)
+                    .filter(response -> response.status() / 100 == 2)
+                    .map(response -> TransactionId.parse(response.body().path("id").asString()))
+                    .ifPresent(id -> {
+                        used.add(id.group());
+                        await("POST", node, "/v1/transactions/" + id + "/abort", "{}", any -> true);
+                    });
+            return used.size() == groups;
+        });
+    }
+
     /** A node begins a transaction in a group that it leads, if there is one. */
     private List<String> commitUnderEveryProtocol(Server node) {
         return Stream.of(Protocol.values())
@@ -108,8 +150,7 @@ public final class FailoverDrill {
         JsonNode result = Polling.untilPresent(
                 "the outcome of " + id,
                 Timeouts.CONDITION,
-                () -> send("POST", node, path + "/commit", "{\"await\":\"DECISION\",\"branches\":" + branches + "}")
-                        .map(response -> JsonMapper.shared().readTree(response.body()))
+                () -> send("POST", node, path + "/commit", "{\"await\":\"DECISION\",\"branches\":" + branches + "}", Map.of()).map(Response::body)
                         .filter(body -> body.hasNonNull("outcome")));
         return Optional.of(id).filter(any -> result.path("outcome").asString().equals("COMMITTED"));
     }
@@ -128,20 +169,32 @@ public final class FailoverDrill {
 
     /** Repeats a request until it succeeds with a body that meets the condition. */
     private JsonNode await(String method, Server node, String path, String json, Predicate<JsonNode> condition) {
-        return Polling.untilPresent(
-                "the expected response to " + method + " " + path + " (see " + node.log() + ")",
-                Timeouts.CONDITION,
-                () -> send(method, node, path, json)
-                        .filter(response -> response.statusCode() / 100 == 2)
-                        .map(response -> JsonMapper.shared().readTree(response.body()))
-                        .filter(condition));
+        return Awaitility.await(method + " " + node.url() + path)
+                .pollDelay(Duration.ZERO)
+                .atMost(Timeouts.CONDITION)
+                .until(
+                        () -> send(method, node, path, json, Map.of()),
+                        response -> response.filter(each -> each.status() / 100 == 2 && condition.test(each.body()))
+                                .isPresent())
+                .orElseThrow()
+                .body();
     }
 
-    private Optional<HttpResponse<String>> send(String method, Server node, String path, String json) {
+    private Optional<Response> send(String method, Server node, String path, String json, Map<String, String> headers) {
+        Map<String, String> all = new HashMap<>(credentials);
+        all.putAll(headers);
         try {
-            return Optional.of(client.send(method, node.url() + path, json));
+            return Optional.of(new Response(client.send(method, node.url() + path, json, all)));
         } catch (IOException | UncheckedIOException e) {
             return Optional.empty();
         }
+    }
+
+    private static HttpResponse<String> sendPlain(String method, String url, String json, Map<String, String> headers)
+            throws IOException {
+        String[] namesAndValues = headers.entrySet().stream()
+                .flatMap(header -> Stream.of(header.getKey(), header.getValue()))
+                .toArray(String[]::new);
+        return PlainHttp.send(method, url, json, namesAndValues);
     }
 }

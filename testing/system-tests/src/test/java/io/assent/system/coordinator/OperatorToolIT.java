@@ -71,9 +71,7 @@ class OperatorToolIT {
             restoreFromSurvivor(servers);
 
             assertThat(assent(OK, "transactions show --local " + id)).containsPattern("Outcome +COMMITTED");
-            FailoverDrill.run(
-                    nodes,
-                    (method, url, json) -> PlainHttp.send(method, url, json, "Authorization", "Bearer " + SECRET));
+            FailoverDrill.run(nodes, SECRET);
         }
     }
 

@@ -86,8 +86,7 @@ class ClusterPageIT {
             // Any use of a secret after this interval reads its file again.
             Polling.pause(RotatingSecret.RELOAD_INTERVAL);
         }
-        FailoverDrill.run(
-                nodes, (method, url, json) -> PlainHttp.send(method, url, json, "Authorization", "Bearer " + next));
+        FailoverDrill.run(nodes, next);
     }
 
     /** Starts the nodes with additional options, and runs each check after the shell commands in {@code credentials}. */

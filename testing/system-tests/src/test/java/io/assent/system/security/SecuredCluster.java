@@ -89,7 +89,7 @@ final class SecuredCluster implements AutoCloseable {
 
     /** Runs the {@link FailoverDrill}, which leaves one coordinator dead. */
     void verifyFailover() {
-        FailoverDrill.run(coordinators, (method, url, json) -> send(method, url, json, as("shop")));
+        FailoverDrill.run(coordinators, this::send, as("shop"));
     }
 
     void start() {
