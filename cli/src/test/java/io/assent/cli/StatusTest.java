@@ -161,7 +161,7 @@ class StatusTest {
         failover(new Failover(Failover.BLOCKED, List.of(new FailedConnection("n2", "n3", "TLS", "It has expired"))));
 
         assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
-                .containsPattern("3/3 +no")
+                .containsPattern("(?m)3/3 .* no$")
                 .contains("Group 0 could not elect a successor")
                 .contains("Node n2 cannot open Raft connections to n3. It has expired. Check the certificates");
     }
@@ -172,7 +172,7 @@ class StatusTest {
                 .forEach((state, cell) -> {
                     failover(new Failover(state, List.of()));
 
-                    assertThat(node.run("status").expect(ExitCode.OK).out()).containsPattern("3/3 +" + cell);
+                    assertThat(node.run("status").expect(ExitCode.OK).out()).containsPattern("(?m)3/3 .* " + cell + "$");
                 });
     }
 

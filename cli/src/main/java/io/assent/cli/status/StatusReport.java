@@ -106,16 +106,16 @@ record StatusReport(
                     node.release(),
                     node.url());
         }
-        Table groupTable = new Table("GROUP", "LEADER", "TERM", "UP", "FAILOVER", "SIZE", "NODES");
+        Table groupTable = new Table("GROUP", "LEADER", "TERM", "UP", "SIZE", "NODES", "FAILOVER");
         for (Group group : groups) {
             groupTable.row(
                     group.id(),
                     group.leader(),
                     group.term(),
                     group.responding().size() + "/" + group.nodes().size(),
-                    group.failoverText(),
                     Text.bytes(group.bytes()),
-                    group.nodes());
+                    group.nodes(),
+                    group.failoverText());
         }
         List<String> lines = new ArrayList<>(nodeTable.lines());
         lines.add("");
