@@ -57,14 +57,16 @@ public final class SagaAutoConfiguration {
         };
     }
 
-    /** Returns the idempotency keys, whose creation prepares their table. */
+    /** Returns the idempotency keys, once their table is prepared. */
     private static SagaKeys requireKeys(ApplicationContext context) {
-        return context.getBeanProvider(SagaKeys.class).getIfAvailable(() -> {
+        SagaKeys keys = context.getBeanProvider(SagaKeys.class).getIfAvailable(() -> {
             throw new StartupRefusedException(
                     "A saga has an idempotency key, but the application is not a participant, and so has no database for"
                             + " its keys.",
                     "Set assent.participant.id in a servlet web application with a database that all instances share.");
         });
+        keys.start();
+        return keys;
     }
 
     /** Without its tenant, a compensation finds none of its step's rows and reports success. */

@@ -66,13 +66,13 @@ public final class SagaStepAutoConfiguration {
     /** The keys are in the main database. An application that passes them only to {@code Sagas} prepares it on first use. */
     @Bean
     @Lazy
-    SagaKeys assentSagaKeys(ConfigurableApplicationContext context, LraClient coordinators) throws SQLException {
+    SagaKeys assentSagaKeys(ConfigurableApplicationContext context, LraClient coordinators) {
         ParticipantBeans main = ParticipantBeans.all(context.getBeanFactory()).getFirst();
         SagaKeyTable table =
                 new SagaKeyTable(main.get(ParticipantDatabase.Opened.class).sql());
-        DatabaseConfiguration.prepareTables(main, SagaKeyTable.SCHEMA, "The idempotency keys of sagas");
         return new SagaKeys(
                 table,
+                () -> DatabaseConfiguration.prepareTables(main, SagaKeyTable.SCHEMA, "The idempotency keys of sagas"),
                 coordinators,
                 context.getEnvironment().getProperty("spring.application.name"),
                 UnitAutoConfiguration.orm(context));

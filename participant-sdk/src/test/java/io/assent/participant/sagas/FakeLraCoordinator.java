@@ -61,6 +61,9 @@ final class FakeLraCoordinator implements AutoCloseable {
         /** If set, the status of every response about the saga. */
         volatile int rejection;
 
+        /** Whether a rejection with 404 comes from a proxy, instead of reporting the saga as forgotten. */
+        volatile boolean behindProxy;
+
         /** If not zero, the status of a strict close. A release without that route responds with 404. */
         volatile int strictCloseRejection;
 
@@ -167,7 +170,9 @@ final class FakeLraCoordinator implements AutoCloseable {
                 .filter(saga -> SagaContext.of(saga.url).id().equals(path[2]))
                 .findFirst()
                 .map(saga -> saga.rejection != 0
-                        ? saga.rejection == 404 ? UNKNOWN : Answer.problem(saga.rejection, "Sign in")
+                        ? saga.rejection == 404 && !saga.behindProxy
+                                ? UNKNOWN
+                                : Answer.problem(saga.rejection, "Sign in")
                         : checkReceipts(saga, exchange).orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
                             case "join" -> join(saga, exchange);
                             case "close" -> end(saga, "Closed", "complete", 404);

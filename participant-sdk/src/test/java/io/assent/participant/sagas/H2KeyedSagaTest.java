@@ -65,6 +65,24 @@ class H2KeyedSagaTest extends KeyedSagaContract {
     }
 
     @Test
+    void keyOfAnOverloadIsRejected() {
+        trips().on("ada", 2);
+        trips().on("ada", 2);
+
+        assertFails("another name or fingerprint", () -> trips().on("ada", true));
+    }
+
+    @Test
+    void failureAfterAParticipantHasClosedTheSagaIsReported() {
+        assertFails(
+                "no flight",
+                () -> trips().book("ada", () -> {
+                    coordinator.current().status = "Closed";
+                    throw new IOException("no flight");
+                }));
+    }
+
+    @Test
     void keyOfANestedSagaIsRejected() {
         assertThatThrownBy(() -> work.saga(() -> trips().book("ada", MUST_NOT_RUN)))
                 .isInstanceOf(IllegalTransactionStateException.class)
@@ -168,6 +186,7 @@ class H2KeyedSagaTest extends KeyedSagaContract {
     @Tag("S21")
     void notFoundFromAProxyNeitherFreesNorDeletesTheKey() throws Exception {
         Lra saga = close("ada");
+        saga.behindProxy = true;
         saga.rejection = 404;
 
         assertFails("status 404: Sign in", () -> trips().book("ada", MUST_NOT_RUN));

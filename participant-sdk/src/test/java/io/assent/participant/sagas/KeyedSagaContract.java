@@ -50,6 +50,12 @@ abstract class KeyedSagaContract extends HotelFixture {
         public String quote(String trip) {
             return "quote of " + trip;
         }
+
+        @Saga(idempotencyKey = "#p0")
+        public void on(String trip, Integer nights) {}
+
+        @Saga(idempotencyKey = "#p0")
+        public void on(String trip, Boolean upgrade) {}
     }
 
     @Override

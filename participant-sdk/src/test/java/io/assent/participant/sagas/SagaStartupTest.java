@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.saga.SagaKeys;
 import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.saga.Compensate;
@@ -300,6 +301,10 @@ class SagaStartupTest {
                 .withBean(Keyed.class)
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("is not a participant"));
         participant.withBean(Initiator.class).run(context -> assertThat(context).hasNotFailed());
+        validating
+                .withBean(Initiator.class)
+                .run(context ->
+                        assertThat(context.getBeansOfType(SagaKeys.class)).hasSize(1));
         validating
                 .withBean(Keyed.class)
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("assent_saga_key is missing"));

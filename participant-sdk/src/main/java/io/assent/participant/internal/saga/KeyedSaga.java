@@ -147,6 +147,10 @@ final class KeyedSaga implements SagaLifecycle {
         try {
             request.run();
         } catch (SagaEndedException closed) {
+            // Without another execution, a participant has closed the saga early, and the later steps are missing.
+            if (lease != null && !lease.hasOtherExecutions()) {
+                throw closed;
+            }
             closedByAnother = saga;
         } catch (SagaOutcomeUnknownException e) {
             mayBeActive = true;

@@ -10,6 +10,7 @@ import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.Sagas;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +24,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.expression.ParseException;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -37,6 +39,7 @@ public final class SagaInterceptor implements MethodInterceptor {
             String name,
             @Nullable IdempotencyKeyExpression key,
             @Nullable IdempotencyKeyExpression idempotencyKey,
+            @Nullable String fingerprint,
             Duration timeout,
             SagaPropagation propagation,
             boolean returnsFuture) {
@@ -56,9 +59,18 @@ public final class SagaInterceptor implements MethodInterceptor {
                     name,
                     parse(annotation.key(), specific),
                     parse(annotation.idempotencyKey(), specific),
+                    annotation.name().isEmpty() ? signatureIfOverloaded(type, specific) : null,
                     timeout,
                     annotation.propagation(),
                     AnnotationPointcuts.isAsyncWithFuture(type, specific));
+        }
+
+        /** Overloads share their default name, so one would otherwise take the other's closed saga for its own. */
+        private static @Nullable String signatureIfOverloaded(Class<?> type, Method method) {
+            long namesakes = StepCatalog.annotatedMethods(ClassUtils.getUserClass(type)).stream()
+                    .filter(other -> other.getName().equals(method.getName()))
+                    .count();
+            return namesakes > 1 ? Arrays.toString(method.getParameterTypes()) : null;
         }
 
         private static @Nullable IdempotencyKeyExpression parse(String key, Method method) {
@@ -72,7 +84,7 @@ public final class SagaInterceptor implements MethodInterceptor {
         SagaDefinition definitionOf(MethodInvocation invocation) {
             return SagaDefinition.of(name, timeout)
                     .withKey(key == null ? null : key.text(invocation))
-                    .withIdempotencyKey(idempotencyKey == null ? null : idempotencyKey.text(invocation));
+                    .withIdempotencyKey(idempotencyKey == null ? null : idempotencyKey.text(invocation), fingerprint);
         }
     }
 

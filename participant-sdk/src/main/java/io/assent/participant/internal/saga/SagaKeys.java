@@ -6,6 +6,7 @@ import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.saga.SagaKeyTable.Row;
 import io.assent.protocol.api.Sha256;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -34,6 +35,7 @@ public final class SagaKeys implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SagaKeys.class);
 
     private final SagaKeyTable table;
+    private final TableCreation tableCreation;
     private final @Nullable String application;
     private final RequestSessions sessions;
     private final SagaKeyCleanup cleanup;
@@ -45,6 +47,14 @@ public final class SagaKeys implements AutoCloseable {
 
     private final ScheduledExecutorService scheduler =
             Executors.newScheduledThreadPool(2, BackgroundThreads.platform("assent-saga-keys-"));
+
+    private boolean started;
+
+    /** Creates or validates the table. */
+    @FunctionalInterface
+    public interface TableCreation {
+        void run() throws SQLException;
+    }
 
     /** The lease of one execution. Most executions end before its first renewal. */
     final class Lease {
@@ -60,6 +70,13 @@ public final class SagaKeys implements AutoCloseable {
             if (firstRenewal.isOver()) {
                 record(Instant.now().toEpochMilli());
             }
+        }
+
+        /** Returns whether the saga has had more than one execution. Each resumption is recorded before it runs. */
+        boolean hasOtherExecutions() {
+            return table().find(row.key())
+                    .filter(current -> current.url().equals(row.url()) && current.resumptions() > 0)
+                    .isPresent();
         }
 
         /**
@@ -87,20 +104,39 @@ public final class SagaKeys implements AutoCloseable {
     }
 
     /**
-     * Starts the background work.
+     * Does nothing before {@link #start}, because an application that scans all beans also creates this one.
      *
+     * @param tableCreation creates or validates the table
      * @param application the name that scopes the keys, or null
      */
     public SagaKeys(
-            SagaKeyTable table, LraClient coordinators, @Nullable String application, Supplier<OrmSupport> orm) {
+            SagaKeyTable table,
+            TableCreation tableCreation,
+            LraClient coordinators,
+            @Nullable String application,
+            Supplier<OrmSupport> orm) {
+        this.tableCreation = tableCreation;
         this.table = table;
         this.application = application;
         this.sessions = new RequestSessions(orm, () -> true);
         this.cleanup = new SagaKeyCleanup(table, coordinators.requests());
         this.leaseTime = coordinators.requests().timeout();
         this.renewalInterval = leaseTime.dividedBy(RENEWALS_PER_LEASE);
+    }
+
+    /** Prepares the table and starts the background work, unless an earlier call has done so. */
+    public synchronized void start() {
+        if (started) {
+            return;
+        }
+        try {
+            tableCreation.run();
+        } catch (SQLException e) {
+            throw StepTable.translate("Preparing assent_saga_key", e);
+        }
         repeat(() -> leases.forEach(Lease::renew), renewalInterval);
         repeat(this::deleteForgotten, CLEANUP_INTERVAL);
+        started = true;
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The tasks log their failures.
