@@ -172,7 +172,8 @@ class StatusTest {
                 .forEach((state, cell) -> {
                     failover(new Failover(state, List.of()));
 
-                    assertThat(node.run("status").expect(ExitCode.OK).out()).containsPattern("(?m)3/3 .* " + cell + "$");
+                    assertThat(node.run("status").expect(ExitCode.OK).out())
+                            .containsPattern("(?m)3/3 .* " + cell + "$");
                 });
     }
 

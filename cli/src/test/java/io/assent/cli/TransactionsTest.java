@@ -105,6 +105,17 @@ class TransactionsTest {
     }
 
     @Test
+    void advisesAnUpgradeIfTheLeaderDoesNotKnowAnOperatorsAbort() {
+        node.respond(
+                "POST /v1/transactions/" + ID + "/abort", 400, Map.of("errors", List.of(Map.of("field", "operator"))));
+
+        assertThat(node.run("transactions abort --reason stuck", ID)
+                        .expect(ExitCode.REJECTED)
+                        .err())
+                .contains("Upgrade the coordinators");
+    }
+
+    @Test
     void namesTheIdOfAnExpiredTransaction() {
         node.respond("GET /v1/transactions/" + ID, 410, Map.of("detail", "Expired.", "transaction", ID));
 

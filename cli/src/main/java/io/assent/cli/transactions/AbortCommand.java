@@ -1,7 +1,9 @@
 package io.assent.cli.transactions;
 
+import io.assent.cli.client.ErrorResponseException;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.options.OperatorOptions;
+import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.TransactionView;
@@ -40,16 +42,28 @@ public final class AbortCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        TransactionView transaction = operator.post(
-                        options.client(),
-                        Urls.expand(ApiPaths.TRANSACTION_ABORT, id),
-                        by -> new AbortRequest(reason, null, null, true, by))
-                .as(TransactionView.class);
+        TransactionView transaction = abort();
         options.printer().result(transaction, new TransactionReport(transaction, null).lines());
         if (transaction.outcome() == null) {
             options.printer().progress("The decision is in progress, and may still be to commit. Repeat the command.");
             return ExitCode.PENDING.code();
         }
         return ExitCode.OK.code();
+    }
+
+    private TransactionView abort() {
+        try {
+            String path = Urls.expand(ApiPaths.TRANSACTION_ABORT, id);
+            return operator.post(options.client(), path, by -> new AbortRequest(reason, null, null, true, by))
+                    .as(TransactionView.class);
+        } catch (ErrorResponseException e) {
+            if (e.isAboutField("operator")) {
+                throw new CommandException(
+                        ExitCode.REJECTED,
+                        "The group's leader runs a release in which operators cannot abort, so nothing was changed."
+                                + " Upgrade the coordinators, or wait for the transaction's timeout.");
+            }
+            throw e;
+        }
     }
 }

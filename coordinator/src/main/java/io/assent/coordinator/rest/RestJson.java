@@ -1,6 +1,7 @@
 package io.assent.coordinator.rest;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
@@ -95,6 +96,8 @@ class RestJson {
                                 .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
                 .addMixIn(BeginRequest.class, ScalarLabels.class)
+                // A follower forwards a batch's items, and a leader of release 0.0.9 rejects the later fields.
+                .addMixIn(AbortRequest.class, AbsentWhenNull.class)
                 .addMixIn(ProblemView.class, AbsentWhenNull.class)
                 .addMixIn(ReasonView.class, AbsentWhenNull.class)
                 .addMixIn(HeuristicView.class, AbsentWhenNull.class)
