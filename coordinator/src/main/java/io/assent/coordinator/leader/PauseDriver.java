@@ -94,7 +94,7 @@ final class PauseDriver implements PauseQueue.Host {
     boolean holds(TransactionTable.Entry entry, Step step) {
         boolean holds = queue.holds(entry.role(), step.next());
         if (holds && held.add(entry)) {
-            entry.startCommitTimer(context.nanos());
+            entry.markHeld(context.nanos());
             entry.timeline().add(context.now(), Timeline.Type.COMMIT_ASKED, null, HELD);
             entry.publishEvents(context.settings().live());
         }

@@ -274,7 +274,7 @@ final class TransactionDriver {
             entry.startCommitTimer(now);
         }
         if (entry.role().phase() == Phase.COMMITTED) {
-            observer.committed(now - entry.commitSince());
+            observer.committed(now - entry.requestedAt());
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +60,7 @@ final class TransactionTable implements LeaderTable {
         private long timerAt;
         private volatile long phaseSince;
         private long commitSince;
-        private boolean timingCommit;
+        private OptionalLong heldSince = OptionalLong.empty();
         private boolean unusedLease;
         private final CompactTimeline timeline = new CompactTimeline();
 
@@ -197,15 +198,19 @@ final class TransactionTable implements LeaderTable {
             return length;
         }
 
-        /**
-         * Starts timing the commit, unless a commit pause has already held its request. An adopted transaction is timed
-         * from the creation of its entry instead.
-         */
+        /** Starts timing the commit. An adopted transaction is timed from the creation of its entry instead. */
         void startCommitTimer(long nanos) {
-            if (!timingCommit) {
-                timingCommit = true;
-                commitSince = nanos;
-            }
+            commitSince = nanos;
+        }
+
+        /** Records that a pause holds the commit request. That time must not count against the next pause (C8). */
+        void markHeld(long nanos) {
+            heldSince = OptionalLong.of(heldSince.orElse(nanos));
+        }
+
+        /** Returns since when the initiator has been waiting for the commit. */
+        long requestedAt() {
+            return heldSince.orElse(commitSince);
         }
 
         long commitSince() {

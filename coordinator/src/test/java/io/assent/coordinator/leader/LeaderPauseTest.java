@@ -103,6 +103,23 @@ class LeaderPauseTest {
     }
 
     @Test
+    @Tag("C8")
+    void timeInOnePauseDoesNotMakeACommitTooOldForTheNext() {
+        Duration held = LIMIT.multipliedBy(3).dividedBy(4);
+        assertConfirmed(pause(1));
+        decide("a", "c");
+        fixture.advanceTime(held);
+        var unused = end(1);
+        fixture.applyAll();
+        fixture.runFor(held);
+
+        CompletableFuture<LeaderResponse> next = pause(2);
+        runForMillis(100);
+
+        assertThat(next).isNotDone();
+    }
+
+    @Test
     void commitLatencyIncludesTheTimeForWhichTheRequestWasHeld() {
         Duration held = LIMIT.dividedBy(2);
         assertConfirmed(pause(1));
