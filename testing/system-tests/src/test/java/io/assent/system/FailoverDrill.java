@@ -1,27 +1,27 @@
 package io.assent.system;
 
-import io.assent.protocol.TransactionId;
-import java.util.UUID;
-import java.util.Set;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.Map;
-import io.assent.protocol.api.Headers;
-import org.awaitility.Awaitility;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView.Failover;
+import io.assent.protocol.api.Headers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -37,7 +37,8 @@ public final class FailoverDrill {
     /** Sends a request with these headers. */
     @FunctionalInterface
     public interface Client {
-        HttpResponse<String> send(String method, String url, String json, Map<String, String> headers) throws IOException;
+        HttpResponse<String> send(String method, String url, String json, Map<String, String> headers)
+                throws IOException;
     }
 
     /** Appears in the message of a timeout. */
@@ -113,13 +114,17 @@ public final class FailoverDrill {
 
     /** A group's first such transaction needs all replicas. The idempotency keys spread the requests over the groups. */
     private void usePaxosCommitInEveryGroup(Server node) {
-        int groups = await("GET", node, "/v1/cluster", "", any -> true).path("groups").size();
+        int groups = await("GET", node, "/v1/cluster", "", any -> true)
+                .path("groups")
+                .size();
         Set<Integer> used = new HashSet<>();
         Polling.until("every group has used PAXOS_COMMIT", Timeouts.CONDITION, () -> {
-            Map<String, String> key = Map.of(Headers.IDEMPOTENCY_KEY, UUID.randomUUID().toString());
+            Map<String, String> key =
+                    Map.of(Headers.IDEMPOTENCY_KEY, UUID.randomUUID().toString());
             send("POST", node, "/v1/transactions", "{\"protocol\":\"PAXOS_COMMIT\"}", key)
                     .filter(response -> response.status() / 100 == 2)
-                    .map(response -> TransactionId.parse(response.body().path("id").asString()))
+                    .map(response ->
+                            TransactionId.parse(response.body().path("id").asString()))
                     .ifPresent(id -> {
                         used.add(id.group());
                         await("POST", node, "/v1/transactions/" + id + "/abort", "{}", any -> true);
@@ -150,7 +155,13 @@ public final class FailoverDrill {
         JsonNode result = Polling.untilPresent(
                 "the outcome of " + id,
                 Timeouts.CONDITION,
-                () -> send("POST", node, path + "/commit", "{\"await\":\"DECISION\",\"branches\":" + branches + "}", Map.of()).map(Response::body)
+                () -> send(
+                                "POST",
+                                node,
+                                path + "/commit",
+                                "{\"await\":\"DECISION\",\"branches\":" + branches + "}",
+                                Map.of())
+                        .map(Response::body)
                         .filter(body -> body.hasNonNull("outcome")));
         return Optional.of(id).filter(any -> result.path("outcome").asString().equals("COMMITTED"));
     }

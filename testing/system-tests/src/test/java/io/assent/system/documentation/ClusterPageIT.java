@@ -12,7 +12,6 @@ import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.FailoverDrill;
-import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
