@@ -12,6 +12,26 @@ import org.jspecify.annotations.Nullable;
  */
 public interface CommitPause {
 
+    /**
+     * Runs the reads in a pause of all participants, whose limit is one second.
+     *
+     * @see #during(Set, Duration, Supplier)
+     * @since 0.1.0
+     */
+    default <T extends @Nullable Object> T during(Supplier<T> reads) {
+        return during(PauseRequest.DEFAULT_LIMIT, reads);
+    }
+
+    /**
+     * Runs the reads in a pause of all participants.
+     *
+     * @see #during(Set, Duration, Supplier)
+     * @since 0.1.0
+     */
+    default <T extends @Nullable Object> T during(Duration limit, Supplier<T> reads) {
+        return during(Set.of(), limit, reads);
+    }
+
     /** Runs the reads in a pause whose limit is one second. See {@link #during(Set, Duration, Supplier)}. */
     default <T extends @Nullable Object> T during(Set<String> participants, Supplier<T> reads) {
         return during(participants, PauseRequest.DEFAULT_LIMIT, reads);
@@ -20,7 +40,7 @@ public interface CommitPause {
     /**
      * Runs the reads at most once. Their result or exception reaches the caller only if the pause has lasted.
      *
-     * @param participants the IDs of all participants whose data is read
+     * @param participants the ID of every participant that writes to the databases that are read, or none to pause all
      * @param limit the time after which commits resume in any case, from 100 ms to 5 s
      * @param reads queries that take no locks, begin no distributed transaction, and are complete when they return
      * @throws CommitPauseException if the pause did not begin, or ended before the reads

@@ -8,6 +8,7 @@ import io.assent.cli.output.Text;
 import io.assent.protocol.api.PauseRequest;
 import io.assent.protocol.api.PauseView;
 import io.assent.protocol.wire.ApiPaths;
+import io.assent.protocol.wire.PauseAdvice;
 import io.assent.protocol.wire.Urls;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -39,7 +40,8 @@ public final class PauseCommand implements Callable<Integer> {
             names = "--participants",
             split = ",",
             paramLabel = "IDS",
-            description = "Comma-separated IDs of the participants whose data is read. Default: all.")
+            description =
+                    "Comma-separated IDs of every participant that writes to the databases that are read. Default: all.")
     @Nullable
     List<String> participants;
 
@@ -80,13 +82,22 @@ public final class PauseCommand implements Callable<Integer> {
     private void runInPause(ProcessBuilder program) throws IOException, InterruptedException {
         PauseRequest request =
                 new PauseRequest(participants == null ? null : new ArrayList<>(participants), limit.toString());
+        long requested = System.nanoTime();
         PauseView pause =
                 options.client().send(Request.query(ApiPaths.PAUSES, request)).as(PauseView.class);
+        long confirmed = System.nanoTime();
         int status;
         try {
             status = program.start().waitFor();
         } finally {
-            end(pause); // Its failure takes precedence, because inconsistent data may have made the program fail.
+            // Its failure takes precedence, because inconsistent data may have made the program fail.
+            end(
+                    pause,
+                    PauseAdvice.forBrokenPause(
+                            limit,
+                            PauseRequest.MAX_LIMIT,
+                            Duration.ofNanos(confirmed - requested),
+                            Duration.ofNanos(System.nanoTime() - confirmed)));
         }
         if (status != 0) {
             throw new CommandException(
@@ -96,7 +107,7 @@ public final class PauseCommand implements Callable<Integer> {
     }
 
     /** Ends the pause. Only status 204 proves that it has lasted (rule C5). */
-    private void end(PauseView pause) {
+    private void end(PauseView pause, String advice) {
         try {
             int status = options.client()
                     .send(new Request("DELETE", Urls.expand(ApiPaths.PAUSE, pause.id()), null, false))
@@ -107,8 +118,8 @@ public final class PauseCommand implements Callable<Integer> {
         } catch (CommandException e) {
             throw new CommandException(
                     e.exitCode(),
-                    "The pause may have ended before " + command.getFirst()
-                            + ", so discard its results and run it again. " + e.getMessage());
+                    "The pause may have ended before " + command.getFirst() + ", so discard its results. " + advice
+                            + " " + e.getMessage());
         }
     }
 }

@@ -8,6 +8,7 @@ import io.assent.protocol.api.PauseRequest;
 import io.assent.protocol.api.PauseView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.wire.ApiPaths;
+import io.assent.protocol.wire.PauseAdvice;
 import io.assent.protocol.wire.Urls;
 import java.net.URI;
 import java.time.Duration;
@@ -32,15 +33,23 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
                     "A commit pause cannot begin in a transaction, whose snapshot"
                             + " could be older than the pause. Call CommitPause first, and begin local transactions inside it.");
         }
-        URI pause = begin(new PauseRequest(new ArrayList<>(participants), limit.toString()));
+        long requested = System.nanoTime();
+        URI pause = begin(
+                new PauseRequest(participants.isEmpty() ? null : new ArrayList<>(participants), limit.toString()));
+        long confirmed = System.nanoTime();
+        Supplier<String> advice = () -> PauseAdvice.forBrokenPause(
+                limit,
+                PauseRequest.MAX_LIMIT,
+                Duration.ofNanos(confirmed - requested),
+                Duration.ofNanos(System.nanoTime() - confirmed));
         T result;
         try {
             result = reads.get();
         } catch (Throwable failure) {
-            end(pause, failure); // Inconsistent data may have caused the failure.
+            end(pause, advice.get(), failure); // Inconsistent data may have caused the failure.
             throw failure;
         }
-        end(pause, null);
+        end(pause, advice.get(), null);
         return result;
     }
 
@@ -67,7 +76,7 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
     }
 
     /** Ends the pause. Only status 204 proves that it has lasted (rule C5). */
-    private void end(URI pause, @Nullable Throwable failureOfReads) {
+    private void end(URI pause, String advice, @Nullable Throwable failureOfReads) {
         String error;
         try {
             TextRequests.Reply reply =
@@ -80,7 +89,8 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
             error = e.getMessage();
         }
         CommitPauseException broken = new CommitPauseException(
-                "The commit pause may have ended before the reads, so their result was discarded: " + error);
+                "The commit pause may have ended before the reads, so their result was discarded. " + advice
+                        + " Cause: " + error);
         if (failureOfReads != null) {
             broken.addSuppressed(failureOfReads);
         }

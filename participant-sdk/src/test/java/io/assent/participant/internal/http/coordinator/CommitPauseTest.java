@@ -62,6 +62,13 @@ class CommitPauseTest extends TwoCoordinatorsFixture {
     }
 
     @Test
+    void pausesAllParticipantsIfNoneIsNamed() {
+        assertThat(pause.during(() -> 200)).isEqualTo(200);
+
+        assertThat(coordinator.bodies(ApiPaths.PAUSES).getFirst()).hasToString("{\"limit\":\"PT1S\"}");
+    }
+
+    @Test
     void discardsTheResultAndTheExceptionOfTheReadsUnlessTheEndIsConfirmed() {
         for (ResponseDefinitionBuilder response : List.of(
                 problem(ProblemType.PAUSE_BROKEN),
