@@ -2,13 +2,14 @@
  * Models a reader that pauses commits in all groups, reads two participants, and ends the pause, while a transaction
  * with a branch at each of them commits.
  *
- * Rules: C1 to C6.
+ * Rules: C1 to C6, and C9.
  *
  * Scope: a second group can be added at any time. The transaction begins in either group, under any protocol. Its
  * group can change its leader once, and the deposed leader never notices. The reader's requests reach either leader,
  * and a late copy of its request can begin another pause. A limit can pass at any time. Once the outcome is commit, a
  * branch can commit at any time, which covers COMMIT, an inline commit, a lookup, a peer's reply and a pre-committed
  * branch that commits alone. Three-phase commit therefore has the same steps as two-phase commit. All votes are YES.
+ * An acknowledgement can be delayed for ever, as by an action, and a leader can then learn of the commits by inquiry.
  *
  * Invariant (I41): if the reader ends its pause successfully, it has seen the transaction at both participants or at
  * neither, and at both if the outcome was commit before it began.
@@ -18,6 +19,8 @@
  * - DECIDED_ONLY (C2): the leader does not wait for a transaction that is collecting votes.
  * - INLINE_IS_DONE (C2): the announcement of an inline commit counts as the acknowledgement.
  * - PRE_COMMIT_IS_DONE (C2): the reply to PRE_COMMIT counts as the acknowledgement.
+ * - PREPARED_IS_PROOF (C9): any state that a member reports counts as its commit.
+ * - ONE_PROOF_FOR_ALL (C9): the report of one member counts for the whole transaction.
  * - NOT_ADOPTED (C3): a pause begins before the leader has adopted the transactions in the log.
  * - ADOPTED_BEFORE_FLOOR (C3): the leader looks for those transactions before it checks the floor.
  * - NO_FLOOR (C3): a pause begins before the floor has passed the earlier term.
@@ -46,6 +49,7 @@ bool settled;                               /* the floor has passed term 0 */
 bool prepareSent;                           /* the acceptors can receive every vote */
 bool committed;                             /* the outcome, in the log or at the acceptors */
 mtype phase[2] = ABSENT;                    /* the table of each term's leader */
+byte proven[2];                             /* the members whose commit each leader has learned by inquiry */
 byte visible;                               /* the databases, one bit for each */
 
 #define LEADS(t) (term[home] == (t))
@@ -60,8 +64,16 @@ byte visible;                               /* the databases, one bit for each *
 
 #ifdef DECIDED_ONLY
 #define AWAITED(t) (phase[t] == COMMITTING)
+#elif defined(ONE_PROOF_FOR_ALL)
+#define AWAITED(t) (phase[t] == VOTING || (phase[t] == COMMITTING && proven[t] == 0))
 #else
-#define AWAITED(t) (phase[t] == VOTING || phase[t] == COMMITTING)
+#define AWAITED(t) (phase[t] == VOTING || (phase[t] == COMMITTING && proven[t] != BOTH))
+#endif
+
+#ifdef PREPARED_IS_PROOF
+#define REPORTED BOTH
+#else
+#define REPORTED visible
 #endif
 
 #if defined(INLINE_IS_DONE)
@@ -89,7 +101,9 @@ active [2] proctype Leader() {
     :: atomic { t == 1 && LEADS(1) && prepareSent && logged == ABSENT && phase[1] == ABSENT && !settled ->
             phase[1] = VOTING }                                                                         /* a ballot */
     :: atomic { t == 1 && LEADS(1) && paxos && (born == 1 || !committed || logged != ABSENT) -> settled = true }
-    :: atomic { phase[t] == COMMITTING && ACKNOWLEDGED -> phase[t] = OVER }
+    :: atomic { phase[t] == COMMITTING -> proven[t] = proven[t] | (REPORTED & 1) }                      /* INQUIRE */
+    :: atomic { phase[t] == COMMITTING -> proven[t] = proven[t] | (REPORTED & 2) }
+    :: atomic { phase[t] == COMMITTING && ACKNOWLEDGED -> phase[t] = OVER; proven[t] = 0 }
     :: atomic { phase[t] == OVER && logged == COMMITTING -> logged = OVER }                             /* ACKED */
     od
 }

@@ -2,6 +2,7 @@ package io.assent.coordinator.delivery;
 
 import io.assent.coordinator.leader.Delivery;
 import io.assent.protocol.message.Message;
+import io.assent.protocol.message.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -9,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +72,21 @@ public final class QueuedDelivery implements Delivery, AutoCloseable {
         if (queue != null) {
             queue.offer(List.of(outbound), listener);
         }
+    }
+
+    @Override
+    public CompletableFuture<List<Reply>> inquire(Address to, List<Message> inquiries) {
+        String fallback = to.fallbackEndpoint();
+        return sendOnce(to.endpoint(), inquiries)
+                .thenCompose(result -> result.isOk() || fallback == null
+                        ? CompletableFuture.completedFuture(result)
+                        : sendOnce(fallback, inquiries))
+                .thenApply(DeliveryResult::replies);
+    }
+
+    /** An inquiry has no deadline, so the time does not matter. */
+    private CompletableFuture<DeliveryResult> sendOnce(String endpoint, List<Message> inquiries) {
+        return context.client().send(endpoint, inquiries, List.of(), 0);
     }
 
     private @Nullable EndpointQueue queueFor(String endpoint, @Nullable Listener waiter) {

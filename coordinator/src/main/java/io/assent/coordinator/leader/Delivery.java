@@ -3,6 +3,7 @@ package io.assent.coordinator.leader;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,14 @@ public interface Delivery extends Endpoints {
      * and {@link Listener#laneFree} is not guaranteed to follow.
      */
     void tell(Outbound outbound, Listener listener);
+
+    /**
+     * Sends inquiries to one endpoint in a single request, or to its fallback if that fails. They bypass the queue, in
+     * which they would replace the COMMIT of their branch, and are not retried.
+     *
+     * @return the replies. The future never fails, and its dependent stages must not block
+     */
+    CompletableFuture<List<Reply>> inquire(Address to, List<Message> inquiries);
 
     /** Withdraws all queued messages that were offered with this listener. Called when a leader steps down. */
     void withdraw(Listener listener);

@@ -63,7 +63,7 @@ final class Outbox implements Delivery.Listener {
     }
 
     /** A holder cannot stand in for its resolver. */
-    private static Delivery.Address addressOf(Member member) {
+    static Delivery.Address addressOf(Member member) {
         String fallback = HeldBranches.holderOf(member) == null ? member.fallbackEndpoint() : null;
         return new Delivery.Address(member.participant(), member.endpoint(), fallback);
     }

@@ -1,5 +1,6 @@
 package io.assent.coordinator.leader;
 
+import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorRole;
@@ -10,6 +11,7 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,7 @@ final class PauseDriver implements PauseQueue.Host {
     private final TransactionDriver driver;
     private final AppendPipeline pipeline;
     private final PauseQueue queue;
+    private final CommitInquiries inquiries;
 
     /** The transactions whose commit requests the current pause has deferred. */
     private final Set<TransactionTable.Entry> held = new LinkedHashSet<>();
@@ -48,6 +51,7 @@ final class PauseDriver implements PauseQueue.Host {
         this.driver = driver;
         this.pipeline = pipeline;
         queue = new PauseQueue(table, this);
+        inquiries = new CommitInquiries(context, table);
     }
 
     void begin(Request.Pause request) {
@@ -149,6 +153,17 @@ final class PauseDriver implements PauseQueue.Host {
     public long millisInCommit(TransactionId id) {
         TransactionTable.Entry entry = table.get(id);
         return entry == null ? 0 : TimeUnit.NANOSECONDS.toMillis(context.nanos() - entry.commitSince());
+    }
+
+    @Override
+    public Set<String> proven(TransactionId id) {
+        TransactionTable.Entry entry = table.get(id);
+        return entry == null ? Set.of() : entry.proven();
+    }
+
+    @Override
+    public boolean inquire(Map<TransactionId, List<Member>> members) {
+        return inquiries.ask(members);
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,7 @@ final class TransactionTable implements LeaderTable {
         private long commitSince;
         private OptionalLong heldSince = OptionalLong.empty();
         private boolean unusedLease;
+        private Set<String> proven = Set.of();
         private final CompactTimeline timeline = new CompactTimeline();
 
         Entry(CoordinatorRole role, Transaction.Description description, long nanos) {
@@ -84,6 +86,15 @@ final class TransactionTable implements LeaderTable {
 
         Transaction.Description description() {
             return description;
+        }
+
+        /** Returns the members that have reported their commit to a pause, perhaps without acknowledging it (C9). */
+        Set<String> proven() {
+            return proven;
+        }
+
+        void markProven(String participant) {
+            proven = Stream.concat(proven.stream(), Stream.of(participant)).collect(Collectors.toUnmodifiableSet());
         }
 
         /** Returns whether the transaction was leased and then released. It is not counted or listed as an abort. */

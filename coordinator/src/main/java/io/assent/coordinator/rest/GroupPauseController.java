@@ -138,9 +138,7 @@ final class GroupPauseController {
 
     private static String describe(PauseRefusal refusal) {
         return switch (refusal) {
-            case PauseRefusal.Unfinished(var transaction) ->
-                "the earlier commit of transaction " + transaction + " did not finish within the limit. Retry with a"
-                        + " longer limit, or look up the transaction to find the participant that it waits for";
+            case PauseRefusal.Unfinished unfinished -> unfinished.describe(PauseRequest.MAX_LIMIT);
             case PauseRefusal.Plain.NO_TURN ->
                 "other pauses took the whole wait time, or " + PauseQueue.MAX_WAITING
                         + " readers are waiting already. Retry later, and pause less often or for less time";
@@ -158,6 +156,7 @@ final class GroupPauseController {
 
     static RejectedRequestException broken(String cause) {
         return RejectedRequestException.of(
-                ProblemType.PAUSE_BROKEN, cause + ". Discard what was read, and read again in a new pause.");
+                ProblemType.PAUSE_BROKEN,
+                cause + ". Discard what was read. A new pause can succeed only if the reads take less than its limit.");
     }
 }

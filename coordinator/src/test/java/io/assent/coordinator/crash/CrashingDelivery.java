@@ -6,6 +6,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -84,5 +85,10 @@ final class CrashingDelivery implements Delivery {
     @Override
     public void withdraw(String endpoint, Message message, Listener listener) {
         delivery.withdraw(endpoint, message, listeners.getOrDefault(listener, listener));
+    }
+
+    @Override
+    public CompletableFuture<List<Reply>> inquire(Address to, List<Message> inquiries) {
+        return delivery.inquire(to, inquiries);
     }
 }

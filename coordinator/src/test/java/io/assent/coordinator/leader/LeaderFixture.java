@@ -12,6 +12,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.IntentLog;
 import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.pause.PauseQueue;
@@ -387,6 +388,11 @@ final class LeaderFixture {
     /** Records outgoing messages, up to the capacity that the test sets for each endpoint. */
     static final class ScriptedDelivery implements Delivery {
         final List<Message> offered = new ArrayList<>();
+        final List<Message> inquiries = new ArrayList<>();
+
+        /** The state with which each participant replies to an inquiry outside the queue. */
+        final Map<String, BranchState> states = new HashMap<>();
+
         final List<Address> addresses = new ArrayList<>();
         final List<Delivery.Listener> withdrawn = new ArrayList<>();
         final List<Message> withdrawnMessages = new ArrayList<>();
@@ -408,6 +414,16 @@ final class LeaderFixture {
             messages.subList(0, taken).forEach(outbound -> addresses.add(outbound.to()));
             remainingCapacity.computeIfPresent(endpoint, (any, left) -> left - taken);
             return taken;
+        }
+
+        @Override
+        public CompletableFuture<List<Reply>> inquire(Address to, List<Message> messages) {
+            inquiries.addAll(messages);
+            return CompletableFuture.completedFuture(messages.stream()
+                    .filter(message -> states.containsKey(message.branch()))
+                    .<Reply>map(message -> new Reply.StateReported(
+                            message.transaction(), message.branch(), states.get(message.branch()), List.of()))
+                    .toList());
         }
 
         @Override

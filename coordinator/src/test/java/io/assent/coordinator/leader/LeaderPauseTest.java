@@ -9,6 +9,8 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import io.assent.protocol.api.PauseRequest;
+import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.pause.PauseQueue;
 import io.assent.protocol.pause.PauseRefusal;
@@ -18,6 +20,7 @@ import io.assent.protocol.state.LogRecord;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -69,6 +72,13 @@ class LeaderPauseTest {
 
     private CompletableFuture<LeaderResponse> end(long key) {
         return fixture.submit(new Request.EndPause(key, new CompletableFuture<>()));
+    }
+
+    private void runForMillis(int millis) {
+        for (int passed = 0; passed < millis; passed += 50) {
+            fixture.advanceTime(Duration.ofMillis(50));
+            fixture.runUntilIdle();
+        }
     }
 
     private Transaction.State stateOf(TransactionId id) {
@@ -350,14 +360,71 @@ class LeaderPauseTest {
 
     @Test
     @Tag("C8")
-    void refusesAtTheLimitAndThenAtOnceWhileAnAcknowledgementIsMissing() {
-        PauseRefusal refusal = new PauseRefusal.Unfinished(decide("a", "b"));
+    void refusesAtTheLimitAndThenWithoutHoldingWhileAnAcknowledgementIsMissing() {
+        TransactionId id = decide("a", "b");
         CompletableFuture<LeaderResponse> first = pause(1);
         fixture.runFor(LIMIT.multipliedBy(2));
+        CompletableFuture<LeaderResponse> second = pause(2);
+        runForMillis(50);
 
-        assertRefused(first, refusal);
-        assertRefused(pause(2), refusal);
+        assertRefused(first, new PauseRefusal.Unfinished(id, List.of("a", "b"), 1000, List.of()));
+        assertRefused(second, new PauseRefusal.Unfinished(id, List.of("a", "b"), 2050, List.of()));
         assertThat(fixture.pauses).containsExactly("REFUSED 1000");
+    }
+
+    @Test
+    @Tag("C9")
+    void confirmsOnceTheMembersReportTheirCommitsAndStillAwaitsTheirAcknowledgements() {
+        TransactionId id = decide("a", "b");
+        fixture.delivery.states.putAll(Map.of("a", BranchState.COMMITTED, "b", BranchState.PREPARED));
+        CompletableFuture<LeaderResponse> pause = pause(1);
+        runForMillis(200);
+        assertThat(fixture.delivery.inquiries).isEmpty();
+
+        runForMillis(300);
+        assertThat(pause).isNotDone();
+        fixture.delivery.states.put("b", BranchState.COMMITTED);
+        runForMillis(300);
+
+        assertConfirmed(pause);
+        assertThat(stateOf(id)).isEqualTo(Transaction.State.COMMITTING);
+        assertThat(fixture.delivery.inquiries)
+                .filteredOn(inquiry -> inquiry.branch().equals("a"))
+                .hasSize(1);
+    }
+
+    @Test
+    @Tag("C9")
+    void asksAboutABacklogOfOldCommitsBeforeItHoldsAnythingAndOnlyForAReader() {
+        for (int i = 0; i < 250; i++) {
+            decide("a", "b");
+        }
+        fixture.delivery.states.putAll(Map.of("a", BranchState.COMMITTED, "b", BranchState.COMMITTED));
+        fixture.runFor(LIMIT.multipliedBy(2));
+        assertThat(fixture.delivery.inquiries).isEmpty();
+
+        CompletableFuture<LeaderResponse> pause = pause(1);
+        assertThat(stateOf(decide("c", "a"))).isEqualTo(Transaction.State.COMMITTING);
+        runForMillis(600);
+
+        assertConfirmed(pause);
+        assertThat(fixture.delivery.inquiries).hasSize(501);
+    }
+
+    @Test
+    @Tag("C8")
+    void refusalNamesTheAwaitedAndTheUnknownParticipantAndNoLimitThatCannotHelp() {
+        TransactionId id = decide("c", "d");
+        fixture.delivery.states.put("c", BranchState.COMMITTED);
+        fixture.runFor(MAX_WAIT);
+
+        CompletableFuture<LeaderResponse> pause = pause(1, "a", "misspelled");
+        runForMillis(500);
+
+        var refusal = (PauseRefusal.Unfinished) ((LeaderResponse.NotPaused) pause.join()).refusal();
+        assertThat(refusal.describe(PauseRequest.MAX_LIMIT))
+                .contains(id.toString(), "waits for d.", "the ID misspelled.", "No limit is long enough")
+                .doesNotContain("Retry");
     }
 
     @Test

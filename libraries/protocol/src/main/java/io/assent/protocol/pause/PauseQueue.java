@@ -1,16 +1,23 @@
 package io.assent.protocol.pause;
 
+import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.LeaderTable;
+import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +37,18 @@ public final class PauseQueue {
     /** The maximum number of readers that wait for their turn. */
     public static final int MAX_WAITING = 64;
 
+    /** The age from which a commit's members are asked for their state (C9). Most are acknowledged much sooner. */
+    private static final long INQUIRY_AGE = 250;
+
+    /** The interval at which a pause that is not confirmed looks for such commits. */
+    private static final long INQUIRY_INTERVAL = 50;
+
     private final LeaderTable table;
     private final Host host;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private @Nullable Pause current;
     private long restsUntil = Long.MIN_VALUE;
+    private long nextInquiryAt = Long.MIN_VALUE;
 
     /** The leader's state, and the effects that a pause has on it. */
     public interface Host {
@@ -51,6 +65,16 @@ public final class PauseQueue {
 
         /** Returns the time since a transaction in the table was requested to commit or was adopted. */
         long millisInCommit(TransactionId id);
+
+        /** Returns the members of a transaction in the table that have reported the state COMMITTED (C9). */
+        Set<String> proven(TransactionId id);
+
+        /**
+         * Asks members of committing transactions for their state, as far as the limits of C9 allow.
+         *
+         * @return whether a reply is outstanding
+         */
+        boolean inquire(Map<TransactionId, List<Member>> members);
 
         /** Adds a transaction that an earlier leader has left in the log to the table. */
         void adopt(OpenTransaction open);
@@ -88,7 +112,8 @@ public final class PauseQueue {
             long timeLeft,
             Consumer<@Nullable PauseRefusal> response) {}
 
-    private record Waiting(Request request, long since) {
+    /** A reader in the queue. The first may have had its turn already, and wait for inquiries until the given time. */
+    private record Waiting(Request request, long since, OptionalLong inquiringUntil) {
 
         long until() {
             return since + Math.min(request.maxWait(), request.timeLeft());
@@ -99,6 +124,7 @@ public final class PauseQueue {
 
         final Request request;
         final PauseScope scope;
+        final List<String> unknown;
         final long beganAt;
         final long endsAt;
         /** The earlier commits that have not been seen to finish. Later single-member commits are not added. */
@@ -106,9 +132,10 @@ public final class PauseQueue {
 
         boolean confirmed;
 
-        Pause(Waiting reader, PauseScope scope, long beganAt, List<TransactionId> awaited) {
+        Pause(Waiting reader, PauseScope scope, List<String> unknown, long beganAt, List<TransactionId> awaited) {
             this.request = reader.request();
             this.scope = scope;
+            this.unknown = unknown;
             this.beganAt = beganAt;
             this.endsAt = Math.min(beganAt + request.limit(), reader.since() + request.timeLeft());
             this.awaited = new ArrayDeque<>(awaited);
@@ -126,7 +153,7 @@ public final class PauseQueue {
         if (waiting.size() >= MAX_WAITING) {
             request.response().accept(PauseRefusal.Plain.NO_TURN);
         } else {
-            waiting.add(new Waiting(request, now));
+            waiting.add(new Waiting(request, now, OptionalLong.empty()));
         }
     }
 
@@ -164,7 +191,9 @@ public final class PauseQueue {
     public long advance(long now) {
         if (current != null && now >= current.endsAt) {
             if (!current.confirmed) {
-                current.request.response().accept(new PauseRefusal.Unfinished(current.awaited.getFirst()));
+                current.request
+                        .response()
+                        .accept(unfinished(current.awaited.getFirst(), current.scope, current.unknown));
             }
             finish(current, Ending.EXPIRED, now);
         }
@@ -172,9 +201,12 @@ public final class PauseQueue {
             begin(waiting.remove(), now);
         }
         if (current != null) {
-            checkConfirmation(current);
+            checkConfirmation(current, now);
         }
         long next = current == null ? Long.MAX_VALUE : current.endsAt;
+        if (isDraining()) {
+            next = Math.min(next, nextInquiryAt);
+        }
         return waiting.isEmpty() ? next : Math.min(next, refuseOverdue(now));
     }
 
@@ -190,26 +222,60 @@ public final class PauseQueue {
                 host.adopt(open);
             }
         }
-        PauseScope scope = request.scope().orAllUnlessIn(Stream.concat(roles(), host.recent()));
-        List<TransactionId> awaited =
-                roles().filter(scope::awaits).map(CoordinatorRole::id).sorted().toList();
+        List<String> unknown = request.scope().absentFrom(Stream.concat(roles(), host.recent()));
+        PauseScope scope = unknown.isEmpty() ? request.scope() : PauseScope.ALL;
+        List<TransactionId> awaited = roles().filter(role -> scope.awaits(role, host.proven(role.id())))
+                .map(CoordinatorRole::id)
+                .sorted()
+                .toList();
+        Optional<TransactionId> overdue = awaited.stream()
+                .filter(id -> host.millisInCommit(id) > request.limit())
+                .findFirst();
+        if (overdue.isEmpty()) {
+            current = new Pause(reader, scope, unknown, now, awaited);
+            return;
+        }
+        long until = reader.inquiringUntil().orElse(now + request.limit());
+        if (now < until && inquire(awaited, scope, Math.min(INQUIRY_AGE, request.limit()))) {
+            // Nothing is held meanwhile, so a service that is down costs the writers nothing (C8).
+            waiting.addFirst(new Waiting(request, reader.since(), OptionalLong.of(until)));
+            restsUntil = now + INQUIRY_INTERVAL;
+        } else {
+            request.response().accept(unfinished(overdue.get(), scope, unknown));
+        }
+    }
+
+    /** Asks the awaited members of the commits that have reached this age (C9). Returns whether a reply is outstanding. */
+    private boolean inquire(Collection<TransactionId> awaited, PauseScope scope, long age) {
+        Map<TransactionId, List<Member>> members = new LinkedHashMap<>();
         for (TransactionId id : awaited) {
-            if (host.millisInCommit(id) > request.limit()) {
-                request.response().accept(new PauseRefusal.Unfinished(id));
-                return;
+            CoordinatorRole role = host.role(id);
+            if (role != null && role.phase() == Phase.COMMITTING && host.millisInCommit(id) >= age) {
+                members.put(id, scope.unfinishedMembers(role, host.proven(id)));
             }
         }
-        current = new Pause(reader, scope, now, awaited);
+        return host.inquire(members);
+    }
+
+    private PauseRefusal unfinished(TransactionId id, PauseScope scope, List<String> unknown) {
+        CoordinatorRole role = host.role(id);
+        List<Member> members = role == null ? List.of() : scope.unfinishedMembers(role, host.proven(id));
+        return new PauseRefusal.Unfinished(
+                id, members.stream().map(Member::participant).toList(), host.millisInCommit(id), unknown);
     }
 
     private Stream<CoordinatorRole> roles() {
         return table.ids().stream().map(host::role).filter(Objects::nonNull);
     }
 
-    private void checkConfirmation(Pause pause) {
+    private void checkConfirmation(Pause pause, long now) {
         while (!pause.awaited.isEmpty()) {
             CoordinatorRole role = host.role(pause.awaited.getFirst());
-            if (role != null && pause.scope.awaits(role)) {
+            if (role != null && pause.scope.awaits(role, host.proven(role.id()))) {
+                if (now >= nextInquiryAt) {
+                    nextInquiryAt = now + INQUIRY_INTERVAL;
+                    boolean unused = inquire(pause.awaited, pause.scope, INQUIRY_AGE);
+                }
                 return;
             }
             pause.awaited.removeFirst();

@@ -1,5 +1,6 @@
 package io.assent.protocol.simulation;
 
+import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Step;
@@ -195,6 +196,17 @@ class PauseHooks extends Hooks {
         @Override
         public long millisInCommit(TransactionId id) {
             return leader.now() - requestedAt.getOrDefault(id, leader.now());
+        }
+
+        /** The simulated participants have no actions, so they acknowledge whatever they have committed. */
+        @Override
+        public Set<String> proven(TransactionId id) {
+            return Set.of();
+        }
+
+        @Override
+        public boolean inquire(Map<TransactionId, List<Member>> members) {
+            return false;
         }
 
         @Override
