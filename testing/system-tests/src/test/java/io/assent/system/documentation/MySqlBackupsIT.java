@@ -1,0 +1,136 @@
+package io.assent.system.documentation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
+
+import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Command;
+import io.assent.launcher.Engine;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.protocol.FullTierPart;
+import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Repository;
+import io.assent.system.TestJars;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.springframework.boot.system.ApplicationHome;
+
+/** Tests the backups of banks on PostgreSQL and on the MySQL in {@code assent.test.mysql}, which uses GTIDs. */
+@FullTierTest
+@Tag(FullTierPart.PAGES)
+class MySqlBackupsIT extends DatabaseBackupsContract {
+
+    private static final Path PROGRAMS = Path.of(System.getProperty("assent.test.mysql", "/usr"), "bin");
+
+    @Override
+    BinlogServer secondServer(Path directory) throws IOException {
+        assertThat(PROGRAMS.resolve("mysqlbinlog"))
+                .as("MySQL is required. CONTRIBUTING.md describes how to install it")
+                .exists();
+        return new MySql(initialize(directory), directory);
+    }
+
+    @Override
+    int recoveries() {
+        return 8;
+    }
+
+    private static BankDatabase initialize(Path directory) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                PROGRAMS.resolve("mysqld").toString(),
+                "--no-defaults",
+                "--user=" + System.getProperty("user.name"),
+                "--innodb-redo-log-capacity=16M",
+                "--datadir=" + directory.resolve(BinlogServer.BANK)));
+        Path setup = Files.writeString(directory.resolve("setup.sql"), """
+                CREATE DATABASE bank;
+                CREATE USER bank;
+                GRANT ALL ON *.* TO bank;
+                """);
+        List<String> initialization = new ArrayList<>(command);
+        initialization.addAll(List.of("--initialize-insecure", "--init-file=" + setup));
+        Command.of(initialization).output();
+
+        int port = Ports.free();
+        command.addAll(List.of("--bind-address=127.0.0.1", "--port=" + port, "--socket=mysql.sock", "--mysqlx=OFF"));
+        command.addAll(List.of("--gtid-mode=ON", "--enforce-gtid-consistency", "--plugin-load-add=mysql_clone.so"));
+        command.addAll(BinlogServer.LOG_OPTIONS);
+        String address = "mysql://127.0.0.1:" + port + "/bank";
+        return new BankDatabase(
+                BinlogServer.BANK,
+                Engine.MARIADB,
+                "jdbc:" + address,
+                new Server("mysql", URI.create(address), command, directory),
+                List.of(
+                        "--spring.profiles.active=mariadb",
+                        "--spring.datasource.url=jdbc:" + address,
+                        "--spring.datasource.username=bank"));
+    }
+
+    private static final class MySql extends BinlogServer {
+
+        private static final Pattern REPLACEMENT = Pattern.compile("(?m)^\\| `([^`]+)` \\| `([^`]+)`");
+
+        MySql(BankDatabase database, Path directory) {
+            super(database, directory);
+        }
+
+        @Override
+        void start() {
+            database.server().start();
+            database.awaitUp();
+        }
+
+        @Override
+        void takeBaseBackup() throws SQLException {
+            administer("CLONE LOCAL DATA DIRECTORY = '" + base + "'");
+        }
+
+        @Override
+        Map<String, String> basePosition() throws SQLException {
+            try (Connection connection = connectAsRoot();
+                    Statement statement = connection.createStatement();
+                    ResultSet row = statement.executeQuery(
+                            "SELECT binlog_file, binlog_position FROM performance_schema.clone_status")) {
+                assertThat(row.next()).isTrue();
+                return Map.of("FIRST", Path.of(row.getString(1)).getFileName().toString(), "START", row.getString(2));
+            }
+        }
+
+        @Override
+        List<String> bankProgram() {
+            Path driver = new ApplicationHome(com.mysql.cj.jdbc.Driver.class)
+                    .getSource()
+                    .toPath();
+            return TestJars.programWith(TestJars.bank(), List.of(driver));
+        }
+
+        @Override
+        String adapt(String script) {
+            String adapted = script;
+            String page = contentOf(Repository.path(PAGE).toFile());
+            for (MatchResult row : REPLACEMENT.matcher(page).results().toList()) {
+                adapted = adapted.replace(row.group(1), row.group(2));
+            }
+            return adapted;
+        }
+
+        @Override
+        Path programs() {
+            return PROGRAMS;
+        }
+    }
+}
