@@ -1,6 +1,5 @@
 package io.assent.system.documentation;
 
-import java.util.stream.Collectors;
 import static io.assent.system.documentation.BackedUpBanks.TOTAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -14,6 +14,7 @@ import io.assent.protocol.Repository;
 import io.assent.system.TestJars;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
-import org.springframework.boot.system.ApplicationHome;
 
 /** Tests the backups of banks on PostgreSQL and on the MySQL in {@code assent.test.mysql}, which uses GTIDs. */
 @FullTierTest
@@ -112,9 +112,11 @@ class MySqlBackupsIT extends DatabaseBackupsContract {
 
         @Override
         List<String> bankProgram() {
-            Path driver = new ApplicationHome(com.mysql.cj.jdbc.Driver.class)
-                    .getSource()
-                    .toPath();
+            URL jar = com.mysql.cj.jdbc.Driver.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation();
+            Path driver = Path.of(URI.create(jar.toString()));
             return TestJars.programWith(TestJars.bank(), List.of(driver));
         }
 
