@@ -6,9 +6,9 @@ enum Verdict {
     ABORTED("The branch must roll back. Add --complete to roll it back."),
     PENDING("The coordinators report no outcome yet. Repeat the command after the transaction's deadline, or after"
             + " \"assent transactions abort ID --reason TEXT\". If that fails, check \"assent status\"."),
-    EXPIRED("The coordinators were restored, or their retention has passed, and no given database proves the outcome."
-            + " Name the database of every service that may have taken part. Then decide with --commit ID if one of them"
-            + " has committed, and otherwise with --roll-back ID."),
+    EXPIRED("The coordinators were restored, or their retention has passed, so you must decide. Once the databases of"
+            + " all services are named, use --commit ID if one of them has committed, and otherwise --roll-back ID. The"
+            + " runbook has the exception for an optional call that has failed."),
     FOREIGN("Another cluster began the transaction, so the branch is left alone. Name that cluster in --endpoints. Only"
             + " if it is permanently gone, add --cluster-lost to treat the transaction as expired.");
 
