@@ -7,11 +7,9 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Asks members whether they have committed, on behalf of a pause (C9). A member whose action is still being confirmed has
@@ -24,9 +22,14 @@ final class CommitInquiries {
     private static final int MAX_BATCH = 100;
     private static final long REST_MILLIS = 100;
 
+    /** A reader does not wait longer for a response, because other readers and the writers of group 0 wait behind it. */
+    private static final long PATIENCE_MILLIS = 250;
+
     private final Leader.Context context;
     private final TransactionTable table;
-    private final Set<String> busyEndpoints = new HashSet<>();
+
+    /** The endpoints with a request in flight, and when it was sent. */
+    private final Map<String, Long> busySince = new HashMap<>();
 
     /** The endpoints whose last response has proved nothing, with the time until which they are left alone. */
     private final Map<String, Long> restsUntil = new HashMap<>();
@@ -36,7 +39,7 @@ final class CommitInquiries {
         this.table = table;
     }
 
-    /** Sends one request to each of the members' endpoints that is free. Returns whether any of them owes a response. */
+    /** Sends one request to each of the members' endpoints that is free. Returns whether a response is due soon. */
     boolean ask(Map<TransactionId, List<Member>> members) {
         long now = context.now();
         restsUntil.values().removeIf(until -> until <= now);
@@ -50,11 +53,13 @@ final class CommitInquiries {
             }
         });
         batches.forEach(this::sendIfFree);
-        return batches.keySet().stream().anyMatch(address -> busyEndpoints.contains(address.endpoint()));
+        return batches.keySet().stream()
+                .map(address -> busySince.get(address.endpoint()))
+                .anyMatch(since -> since != null && now - since < PATIENCE_MILLIS);
     }
 
     private void sendIfFree(Delivery.Address to, List<Message> batch) {
-        if (!restsUntil.containsKey(to.endpoint()) && busyEndpoints.add(to.endpoint())) {
+        if (!restsUntil.containsKey(to.endpoint()) && busySince.putIfAbsent(to.endpoint(), context.now()) == null) {
             var unused = context.delivery()
                     .inquire(to, batch)
                     .thenAccept(replies -> context.mailbox()
@@ -64,7 +69,7 @@ final class CommitInquiries {
 
     /** Accepts a report only for a branch that was asked, so that no endpoint speaks for another. */
     private void record(String endpoint, List<Message> batch, List<Reply> replies) {
-        busyEndpoints.remove(endpoint);
+        busySince.remove(endpoint);
         List<Message> committed = batch.stream()
                 .filter(inquiry -> replies.stream().anyMatch(reply -> reportsCommit(reply, inquiry)))
                 .toList();

@@ -390,6 +390,9 @@ final class LeaderFixture {
         final List<Message> offered = new ArrayList<>();
         final List<Message> inquiries = new ArrayList<>();
 
+        /** Whether inquiries receive no response. */
+        boolean hanging;
+
         /** The state with which each participant replies to an inquiry outside the queue. */
         final Map<String, BranchState> states = new HashMap<>();
 
@@ -419,6 +422,9 @@ final class LeaderFixture {
         @Override
         public CompletableFuture<List<Reply>> inquire(Address to, List<Message> messages) {
             inquiries.addAll(messages);
+            if (hanging) {
+                return new CompletableFuture<>();
+            }
             return CompletableFuture.completedFuture(messages.stream()
                     .filter(message -> states.containsKey(message.branch()))
                     .<Reply>map(message -> new Reply.StateReported(

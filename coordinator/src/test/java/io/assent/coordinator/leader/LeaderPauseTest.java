@@ -413,6 +413,24 @@ class LeaderPauseTest {
 
     @Test
     @Tag("C8")
+    void hangingMemberDelaysOnlyTheFirstRefusalAndOnlyBriefly() {
+        decide("a", "b");
+        fixture.delivery.hanging = true;
+        fixture.runFor(LIMIT.multipliedBy(2));
+
+        CompletableFuture<LeaderResponse> first = pause(1);
+        runForMillis(300);
+        CompletableFuture<LeaderResponse> second = pause(2);
+
+        for (CompletableFuture<LeaderResponse> response : List.of(first, second)) {
+            assertThat(response)
+                    .isCompletedWithValueMatching(
+                            value -> value instanceof LeaderResponse.NotPaused(PauseRefusal.Unfinished unused));
+        }
+    }
+
+    @Test
+    @Tag("C8")
     void refusalNamesTheAwaitedAndTheUnknownParticipantAndNoLimitThatCannotHelp() {
         TransactionId id = decide("c", "d");
         fixture.delivery.states.put("c", BranchState.COMMITTED);
@@ -423,7 +441,7 @@ class LeaderPauseTest {
 
         var refusal = (PauseRefusal.Unfinished) ((LeaderResponse.NotPaused) pause.join()).refusal();
         assertThat(refusal.describe(PauseRequest.MAX_LIMIT))
-                .contains(id.toString(), "waits for d.", "the ID misspelled.", "No limit is long enough")
+                .contains(id.toString(), "waits for d.", "the ID misspelled.", "A longer limit cannot help")
                 .doesNotContain("Retry");
     }
 

@@ -72,7 +72,7 @@ public final class PauseQueue {
         /**
          * Asks members of committing transactions for their state, as far as the limits of C9 allow.
          *
-         * @return whether a reply is outstanding
+         * @return whether a reply can be expected soon
          */
         boolean inquire(Map<TransactionId, List<Member>> members);
 
@@ -112,8 +112,12 @@ public final class PauseQueue {
             long timeLeft,
             Consumer<@Nullable PauseRefusal> response) {}
 
-    /** A reader in the queue. The first may have had its turn already, and wait for inquiries until the given time. */
-    private record Waiting(Request request, long since, OptionalLong inquiringUntil) {
+    /** The wait of a reader that has had its turn, for inquiries about the old commit that would refuse it. */
+    private record Inquiring(long until, PauseRefusal refusal) {}
+
+    /** A reader in the queue. Only the first can be inquiring. */
+    private record Waiting(
+            Request request, long since, @Nullable Inquiring inquiring) {
 
         long until() {
             return since + Math.min(request.maxWait(), request.timeLeft());
@@ -153,7 +157,7 @@ public final class PauseQueue {
         if (waiting.size() >= MAX_WAITING) {
             request.response().accept(PauseRefusal.Plain.NO_TURN);
         } else {
-            waiting.add(new Waiting(request, now, OptionalLong.empty()));
+            waiting.add(new Waiting(request, now, null));
         }
     }
 
@@ -235,17 +239,19 @@ public final class PauseQueue {
             current = new Pause(reader, scope, unknown, now, awaited);
             return;
         }
-        long until = reader.inquiringUntil().orElse(now + request.limit());
+        PauseRefusal refusal = unfinished(overdue.get(), scope, unknown);
+        Inquiring earlier = reader.inquiring();
+        long until = earlier == null ? now + request.limit() : earlier.until();
         if (now < until && inquire(awaited, scope, Math.min(INQUIRY_AGE, request.limit()))) {
-            // Nothing is held meanwhile, so a service that is down costs the writers nothing (C8).
-            waiting.addFirst(new Waiting(request, reader.since(), OptionalLong.of(until)));
+            // This group holds nothing meanwhile, and a service that is down or hangs ends the wait (C8).
+            waiting.addFirst(new Waiting(request, reader.since(), new Inquiring(until, refusal)));
             restsUntil = now + INQUIRY_INTERVAL;
         } else {
-            request.response().accept(unfinished(overdue.get(), scope, unknown));
+            request.response().accept(refusal);
         }
     }
 
-    /** Asks the awaited members of the commits that have reached this age (C9). Returns whether a reply is outstanding. */
+    /** Asks the awaited members of the commits that have reached this age (C9). Returns whether a reply is due. */
     private boolean inquire(Collection<TransactionId> awaited, PauseScope scope, long age) {
         Map<TransactionId, List<Member>> members = new LinkedHashMap<>();
         for (TransactionId id : awaited) {
@@ -293,14 +299,20 @@ public final class PauseQueue {
             Waiting reader = readers.next();
             if (now >= reader.until()) {
                 readers.remove();
-                reader.request()
-                        .response()
-                        .accept(isSettled() ? PauseRefusal.Plain.NO_TURN : PauseRefusal.Plain.UNSETTLED);
+                reader.request().response().accept(refusalOfOverdue(reader));
             } else {
                 next = Math.min(next, reader.until());
             }
         }
         return next;
+    }
+
+    private PauseRefusal refusalOfOverdue(Waiting reader) {
+        Inquiring inquiring = reader.inquiring();
+        if (inquiring != null) {
+            return inquiring.refusal();
+        }
+        return isSettled() ? PauseRefusal.Plain.NO_TURN : PauseRefusal.Plain.UNSETTLED;
     }
 
     /**

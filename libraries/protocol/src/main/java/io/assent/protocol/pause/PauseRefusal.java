@@ -27,7 +27,7 @@ public sealed interface PauseRefusal {
                             + String.join(" or ", unknown) + ". ";
             String remedy = millis < maxLimit.toMillis()
                     ? "Retry with a longer limit. If that fails too, run"
-                    : "No limit is long enough, so make sure that the service is running, and run";
+                    : "A longer limit cannot help. If the next pause fails too, make sure that the service is running, and run";
             return cause + scope + remedy + " \"assent transactions show " + transaction + "\"";
         }
     }
