@@ -19,17 +19,7 @@ public interface CommitPause {
      * @since 0.1.0
      */
     default <T extends @Nullable Object> T during(Supplier<T> reads) {
-        return during(PauseRequest.DEFAULT_LIMIT, reads);
-    }
-
-    /**
-     * Runs the reads in a pause of all participants.
-     *
-     * @see #during(Set, Duration, Supplier)
-     * @since 0.1.0
-     */
-    default <T extends @Nullable Object> T during(Duration limit, Supplier<T> reads) {
-        return during(Set.of(), limit, reads);
+        return during(Set.of(), reads);
     }
 
     /** Runs the reads in a pause whose limit is one second. See {@link #during(Set, Duration, Supplier)}. */
