@@ -83,9 +83,9 @@ public interface LocalBranches {
     /**
      * Ends and prepares the service's own work in the transaction. No further work is accepted afterwards.
      *
-     * @return one member for each branch used, or an empty list if there is none. Each has a vote, its call count and,
-     *     in {@code seen}, the number of units of work that the service ran in it without a call. A failed prepare is
-     *     reported as a NO vote, not as an exception
+     * @return one member for each branch used, or an empty list if there is none. Each has its call count and, in
+     *     {@code seen}, the number of units of work that the service ran in it without a call. It has a vote unless the
+     *     prepare is left to the leader. A failed prepare is reported as a NO vote, not as an exception
      */
     List<BranchMember> prepare(TransactionContext context);
 

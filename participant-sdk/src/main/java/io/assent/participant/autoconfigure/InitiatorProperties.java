@@ -92,12 +92,15 @@ public record InitiatorProperties(
      * @param connectTimeout Timeout for connecting to a coordinator.
      * @param requestTimeout Time to wait for a coordinator's response before trying the next coordinator. At least 8s.
      * @param leaseIds Whether a busy service begins transactions ahead of time, which saves one request for each.
+     * @param parallelPrepare Whether the service's own branch prepares together with the others instead of before them.
+     *     That shortens its locks, and costs one more request from the coordinators, without which it aborts.
      */
     public record Initiator(
             @DefaultValue("30s") Duration timeout,
             @DefaultValue("2s") Duration connectTimeout,
             @DefaultValue("10s") Duration requestTimeout,
-            @DefaultValue("true") boolean leaseIds) {
+            @DefaultValue("true") boolean leaseIds,
+            @DefaultValue("false") boolean parallelPrepare) {
 
         public Initiator {
             if (timeout.compareTo(TransactionSettings.SHORTEST) < 0

@@ -118,6 +118,7 @@ public final class ParticipantAutoConfiguration {
             UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,
             ObjectProvider<OrmSupport> orm,
+            InitiatorProperties initiator,
             ApplicationContext application) {
         boolean tomcat = ClassUtils.isPresent(
                 "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
@@ -125,6 +126,7 @@ public final class ParticipantAutoConfiguration {
                 units,
                 SingletonSupplier.of(manager::getIfUnique),
                 orm.getIfAvailable(() -> OrmSupport.NONE),
-                tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator);
+                tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator,
+                initiator.initiator().parallelPrepare());
     }
 }

@@ -24,12 +24,14 @@ import org.springframework.transaction.PlatformTransactionManager;
  *
  * @param manager provides the transaction manager whose request-scoped resources are suspended
  * @param admission implements {@link #admitInitiator}
+ * @param parallelPrepare whether the leader may prepare the initiator's branches together with the others
  */
 public record OwnBranches(
         UnitOfWorkTracker units,
         Supplier<@Nullable PlatformTransactionManager> manager,
         OrmSupport orm,
-        Function<Duration, Scope> admission)
+        Function<Duration, Scope> admission,
+        boolean parallelPrepare)
         implements LocalBranches {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnBranches.class);
@@ -107,9 +109,16 @@ public record OwnBranches(
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
+        Function<OwnMember, Optional<BranchMember>> forCommit =
+                parallelPrepare && needsVotes(context) ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
         return Interrupts.postponed(() -> units.participants().all().stream()
-                .flatMap(participant -> participant.memberIn(context).prepareForCommit().stream())
+                .flatMap(participant -> forCommit.apply(participant.memberIn(context)).stream())
                 .toList());
+    }
+
+    /** Returns whether the leader must send PREPARE to a called service. Otherwise a local prepare is the shorter way. */
+    private static boolean needsVotes(TransactionContext context) {
+        return ContextState.of(context).commitMembers().stream().anyMatch(member -> member.vote() == null);
     }
 
     /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */

@@ -134,6 +134,13 @@ record OwnMember(
         return Optional.of(member.withVote(vote.orElse(Vote.NO)));
     }
 
+    /** Returns the initiator's own branch without a vote, so that the leader sends it PREPARE. Empty if there is none. */
+    Optional<BranchMember> leaveToLeader() {
+        return context.idIfBegun()
+                .flatMap(transaction -> recorded()
+                        .map(member -> incarnations.register(transaction) ? member : member.withVote(Vote.NO)));
+    }
+
     private Optional<Vote> prepare(TransactionId transaction, BranchMember member) {
         Optional<Vote> vote = branches.find(transaction)
                 .flatMap(branch -> branch.vote(member.member().token()));
