@@ -31,6 +31,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.util.function.ThrowingConsumer;
 
 /**
  * Configures the steps of a participant, the endpoint for their callbacks, and the idempotency keys of its sagas. Only a
@@ -72,7 +73,8 @@ public final class SagaStepAutoConfiguration {
                 new SagaKeyTable(main.get(ParticipantDatabase.Opened.class).sql());
         return new SagaKeys(
                 table,
-                () -> DatabaseConfiguration.prepareTables(main, SagaKeyTable.SCHEMA, "The idempotency keys of sagas"),
+                ThrowingConsumer.of(
+                        tables -> DatabaseConfiguration.prepareTables(main, tables, "The idempotency keys of sagas")),
                 coordinators,
                 context.getEnvironment().getProperty("spring.application.name"),
                 UnitAutoConfiguration.orm(context));

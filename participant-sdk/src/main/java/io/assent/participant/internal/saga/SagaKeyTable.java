@@ -21,7 +21,7 @@ import org.springframework.dao.DataAccessException;
 public final class SagaKeyTable {
 
     /** The scripts that create the table. */
-    public static final Schema.Tables SCHEMA = new Schema.Tables("-saga-keys.sql", List.of("assent_saga_key"));
+    static final Schema.Tables SCHEMA = new Schema.Tables("-saga-keys.sql", List.of("assent_saga_key"));
 
     private static final String NUMBER = "CAST(? AS DECIMAL(19))";
     private static final String SAME_SAGA = " WHERE key_hash = ? AND saga_url = ?";

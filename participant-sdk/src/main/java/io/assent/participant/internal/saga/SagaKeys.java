@@ -4,9 +4,9 @@ import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.saga.SagaKeyTable.Row;
 import io.assent.protocol.api.Sha256;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +36,7 @@ public final class SagaKeys implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SagaKeys.class);
 
     private final SagaKeyTable table;
-    private final TableCreation tableCreation;
+    private final Consumer<Schema.Tables> tableCreation;
     private final @Nullable String application;
     private final RequestSessions sessions;
     private final SagaKeyCleanup cleanup;
@@ -49,12 +50,6 @@ public final class SagaKeys implements AutoCloseable {
             Executors.newScheduledThreadPool(2, BackgroundThreads.platform("assent-saga-keys-"));
 
     private boolean started;
-
-    /** Creates or validates the table. */
-    @FunctionalInterface
-    public interface TableCreation {
-        void run() throws SQLException;
-    }
 
     /** The lease of one execution. Most executions end before its first renewal. */
     final class Lease {
@@ -111,7 +106,7 @@ public final class SagaKeys implements AutoCloseable {
      */
     public SagaKeys(
             SagaKeyTable table,
-            TableCreation tableCreation,
+            Consumer<Schema.Tables> tableCreation,
             LraClient coordinators,
             @Nullable String application,
             Supplier<OrmSupport> orm) {
@@ -129,11 +124,7 @@ public final class SagaKeys implements AutoCloseable {
         if (started) {
             return;
         }
-        try {
-            tableCreation.run();
-        } catch (SQLException e) {
-            throw StepTable.translate("Preparing assent_saga_key", e);
-        }
+        tableCreation.accept(SagaKeyTable.SCHEMA);
         repeat(() -> leases.forEach(Lease::renew), renewalInterval);
         repeat(this::deleteForgotten, CLEANUP_INTERVAL);
         started = true;
