@@ -230,6 +230,6 @@ class BeginTest {
         assertThat(api.post(PATH, "{'protocol':'PAXOS_COMMIT'}")
                         .expect(ProblemType.NOT_READY)
                         .text("/detail"))
-                .contains("every replica");
+                .contains("needs all of its replicas");
     }
 }

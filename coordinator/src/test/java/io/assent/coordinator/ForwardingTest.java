@@ -414,7 +414,11 @@ class ForwardingTest {
 
     @Test
     void refusesAPauseIfTheLeaderRunsAReleaseWithoutPauses() {
-        OTHER.stubFor(post("/v1/cluster/pause").willReturn(aResponse().withStatus(404)));
+        OTHER.stubFor(post("/v1/cluster/pause")
+                .willReturn(aResponse()
+                        .withStatus(404)
+                        .withHeader("Content-Type", "application/problem+json")
+                        .withBody("{\"status\":404,\"title\":\"Not Found\"}")));
 
         assertThat(send("/v1/pauses", "").expect(ProblemType.PAUSE_REFUSED).text("/detail"))
                 .contains("Upgrade all coordinators");

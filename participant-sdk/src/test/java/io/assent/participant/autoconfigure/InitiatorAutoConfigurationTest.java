@@ -221,7 +221,7 @@ class InitiatorAutoConfigurationTest {
                 "assent.coordinators=127.0.0.1:8081 | 127.0.0.1:8081",
                 "assent.coordinators=http://node_1:8081 | http://node_1:8081 contains an underscore",
                 "assent.coordinators=ftp://127.0.0.1 | not a valid base URL of a coordinator",
-                "assent.coordinators=http://user@127.0.0.1 | not a valid base URL of a coordinator",
+                "assent.coordinators=http://user@127.0.0.1 | must not contain a user or a password",
                 "assent.coordinators=http://127.0.0.1?x=y | not a valid base URL of a coordinator",
                 "assent.security.secret=short | at least 32 characters",
                 "assent.security.client-secret=short | assent.security.client-secret is too short",

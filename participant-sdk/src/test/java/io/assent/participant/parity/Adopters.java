@@ -13,6 +13,7 @@ import io.assent.participant.saga.SagaStep;
 import io.assent.protocol.wire.ParticipantPaths;
 import jakarta.servlet.Servlet;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -86,7 +87,9 @@ final class Adopters implements AutoCloseable {
         sagaCoordinator.createContext("/lra-coordinator/", join -> {
             try (join) {
                 lastLinks = join.getRequestHeaders().getFirst("Link");
-                join.sendResponseHeaders(joinStatus, -1);
+                int status = joinStatus;
+                join.sendResponseHeaders(status, 0);
+                join.getResponseBody().write((status == 412 ? "Cancelled" : "").getBytes(StandardCharsets.UTF_8));
             }
         });
         sagaCoordinator.start();
