@@ -204,7 +204,8 @@ public final class StubCoordinator implements AutoCloseable {
 
     /** Every request so far, as {@code begin}, {@code branches}, {@code commit}, {@code abort} or method and path. */
     public List<String> requests() {
-        return server.getAllServeEvents().stream()
+        // The journal has the latest request first, and two requests can have the same time.
+        return server.getAllServeEvents().reversed().stream()
                 .map(ServeEvent::getRequest)
                 .sorted(Comparator.comparing(LoggedRequest::getLoggedDate))
                 .map(StubCoordinator::describe)

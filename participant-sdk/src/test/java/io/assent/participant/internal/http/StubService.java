@@ -62,7 +62,7 @@ public final class StubService implements AutoCloseable {
     }
 
     public List<LoggedRequest> calls() {
-        return server.getAllServeEvents().stream()
+        return server.getAllServeEvents().reversed().stream()
                 .map(ServeEvent::getRequest)
                 .sorted(Comparator.comparing(LoggedRequest::getLoggedDate))
                 .toList();
