@@ -1,5 +1,6 @@
 package io.assent.system.failure;
 
+import org.springframework.core.env.Environment;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Import;
@@ -102,11 +102,11 @@ public class ResumingAgency {
         private final RestClient http;
         private final List<String> suppliers;
 
-        Trips(Entries entries, Sagas sagas, RestClient.Builder http, @Value("${suppliers}") String suppliers) {
+        Trips(Entries entries, Sagas sagas, RestClient.Builder http, Environment environment) {
             this.entries = entries;
             this.sagas = sagas;
             this.http = http.build();
-            this.suppliers = List.of(suppliers.split(",", -1));
+            this.suppliers = List.of(environment.getRequiredProperty("suppliers").split(",", -1));
         }
 
         @Saga(idempotencyKey = "#trip", key = "#trip", timeout = "30m")
