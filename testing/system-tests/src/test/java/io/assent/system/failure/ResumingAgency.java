@@ -1,6 +1,5 @@
 package io.assent.system.failure;
 
-import org.springframework.core.env.Environment;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
@@ -16,6 +15,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.listener.RecordInterceptor;
@@ -106,7 +106,8 @@ public class ResumingAgency {
             this.entries = entries;
             this.sagas = sagas;
             this.http = http.build();
-            this.suppliers = List.of(environment.getRequiredProperty("suppliers").split(",", -1));
+            this.suppliers =
+                    List.of(environment.getRequiredProperty("suppliers").split(",", -1));
         }
 
         @Saga(idempotencyKey = "#trip", key = "#trip", timeout = "30m")
