@@ -120,8 +120,9 @@ final class XaBranch implements ResourceBranch {
         if (!needsRow || rowInserted) {
             return Optional.empty();
         }
-        Optional<Obstacle> obstacle =
-                database.records().insertInBranch(connection(), xid.transaction(), opening.open());
+        Optional<Obstacle> obstacle = opening.open()
+                ? database.records().insertInNewBranch(connection(), xid.transaction())
+                : database.records().insertInBranch(connection(), xid.transaction());
         rowInserted = obstacle.isEmpty();
         if (obstacle.isPresent() && opening.open()) {
             rollBackLive();
@@ -243,7 +244,7 @@ final class XaBranch implements ResourceBranch {
             open.session().begin(xid);
             state = State.ACTIVE;
             Optional<Obstacle> obstacle = rowInserted
-                    ? database.records().insertInBranch(open.connection(), xid.transaction(), true)
+                    ? database.records().insertInNewBranch(open.connection(), xid.transaction())
                     : Optional.empty();
             if (obstacle.isPresent()) {
                 throw new SQLException("The branch could not insert its row again: " + obstacle.get());

@@ -64,7 +64,11 @@ public final class BranchRecordStore {
     /** Lets only one probe at a time occupy a connection while it waits for a key. */
     private final Semaphore probePermit = new Semaphore(1, true);
 
-    /** Creates the store, with a data source whose connections belong to no branch. */
+    /**
+     * Creates the store for one participant.
+     *
+     * @param dataSource provides connections that belong to no branch
+     */
     public BranchRecordStore(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
         this.traits = traits;
         this.branchTable = new BranchTable(traits.tablePrefix() + "assent_branch", participant, dialect);
@@ -81,12 +85,20 @@ public final class BranchRecordStore {
      * <p>A branch at or below a stored horizon must not continue (rule P7), because it may have committed earlier and
      * had its row deleted.
      *
-     * @param isNew whether the branch has run no statement, so that the insert may be deferred (rule P3)
      * @return the obstacle that prevents the branch from continuing, or empty
      */
-    public Optional<Obstacle> insertInBranch(Connection branch, TransactionId transaction, boolean isNew) {
+    public Optional<Obstacle> insertInBranch(Connection branch, TransactionId transaction) {
         try {
-            return isNew ? inserter.insertOrDefer(branch, transaction) : inserter.insert(branch, transaction);
+            return inserter.insert(branch, transaction);
+        } catch (SQLException e) {
+            return Optional.of(obstacleOfFailure(transaction, e));
+        }
+    }
+
+    /** Like {@link #insertInBranch}, for a branch that has run no statement. The insert may be deferred (rule P3). */
+    public Optional<Obstacle> insertInNewBranch(Connection branch, TransactionId transaction) {
+        try {
+            return inserter.insertOrDefer(branch, transaction);
         } catch (SQLException e) {
             return Optional.of(obstacleOfFailure(transaction, e));
         }
@@ -124,15 +136,13 @@ public final class BranchRecordStore {
             return dialect.hasUncommittedChanges(branch)
                     && row(branch, transaction).isPresent();
         }
-        String query = traits.intactQuery().apply(branchTable.branchRowQuery("?", "?"));
+        String query = traits.intactQuery().apply(branchTable.branchRowQuery());
         return Sql.text(branch, query, transaction.toString(), participant).isPresent();
     }
 
     /** Returns the query of {@link #isVisibleInBranch} without parameters, for a prepare that includes it. */
     public String intactQuery(TransactionId transaction) {
-        // Neither kind of ID can contain a quote.
-        String row = branchTable.branchRowQuery("'" + transaction + "'", "'" + participant + "'");
-        return Objects.requireNonNull(traits.intactQuery()).apply(row);
+        return Objects.requireNonNull(traits.intactQuery()).apply(branchTable.branchRowQuery(transaction));
     }
 
     /**
@@ -172,6 +182,8 @@ public final class BranchRecordStore {
      *
      * <p>Such a branch holds its row's key until it ends. A committed row or a free key is therefore proof. The test
      * for a free key is an insert that is rolled back, so it is also valid below the horizon and aborts nothing.
+     *
+     * @throws SQLException if the database cannot be queried at the moment
      */
     public boolean hasEnded(TransactionId transaction) throws SQLException {
         if (row(transaction).isPresent()) {
@@ -262,6 +274,8 @@ public final class BranchRecordStore {
     /**
      * Returns the members in the pre-commit record, or an empty optional if there is no record. The list is empty if the
      * members were unknown.
+     *
+     * @throws SQLException if the row cannot be read at the moment
      */
     public Optional<List<Member>> known(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> Sql.text(
@@ -269,7 +283,11 @@ public final class BranchRecordStore {
                 .map(BranchRecordStore::decode));
     }
 
-    /** Returns the committed branch row or tombstone, or empty if there is neither. */
+    /**
+     * Returns the committed branch row or tombstone, or empty if there is neither.
+     *
+     * @throws SQLException if the row cannot be read at the moment
+     */
     public Optional<RecordedOutcome> row(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> row(connection, transaction));
     }
@@ -295,7 +313,11 @@ public final class BranchRecordStore {
         }
     }
 
-    /** Returns whether the transaction is at or below a stored horizon, so that its row may have been deleted. */
+    /**
+     * Returns whether the transaction is at or below a stored horizon, so that its row may have been deleted.
+     *
+     * @throws SQLException if the horizon cannot be read at the moment
+     */
     public boolean isForgotten(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> DatabaseLedger.isBelowHorizon(connection, traits, transaction));
     }
@@ -304,6 +326,7 @@ public final class BranchRecordStore {
      * Deletes the rows of the transactions at or below the given horizon.
      *
      * @param horizon the upper bound of forgotten ids, 40 characters long
+     * @throws SQLException if the rows cannot be deleted at the moment
      */
     public int forget(String horizon) throws SQLException {
         // A horizon covers the IDs of one incarnation of a group, which share a prefix.
@@ -343,6 +366,7 @@ public final class BranchRecordStore {
         }
     }
 
+    /** Returns the recent errors of this database's branches. */
     public RecentFailures failures() {
         return failures;
     }

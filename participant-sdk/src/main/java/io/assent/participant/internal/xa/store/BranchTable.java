@@ -35,10 +35,15 @@ record BranchTable(String name, String participant, Dialect dialect) {
         return new Sql.Bound(insertInto() + " SELECT ?, ?, 'C'", List.of(transaction.toString(), participant));
     }
 
-    /** Returns a query for the branch row. The arguments are SQL: two placeholders, or two literals. */
-    String branchRowQuery(String transaction, String owner) {
-        return "SELECT 1 FROM " + name + " WHERE transaction_id = " + transaction + " AND participant = " + owner
-                + " AND fact = 'C'";
+    /** Returns a query for the branch row, whose parameters are the transaction and the participant. */
+    String branchRowQuery() {
+        return "SELECT 1 FROM " + name + BY_KEY + " AND fact = 'C'";
+    }
+
+    /** Returns the same query with its values. Neither kind of ID can contain a quote. */
+    String branchRowQuery(TransactionId transaction) {
+        return "SELECT 1 FROM " + name + " WHERE transaction_id = '" + transaction + "' AND participant = '"
+                + participant + "' AND fact = 'C'";
     }
 
     void insertTombstone(Connection connection, TransactionId transaction, Duration lockTimeout) throws SQLException {

@@ -68,7 +68,7 @@ class TwoInstancesTest {
 
     private void commitAndForget(TransactionId transaction, String horizon) throws SQLException {
         open.setAutoCommit(false);
-        assertThat(firstStore.insertInBranch(open, transaction, false)).isEmpty();
+        assertThat(firstStore.insertInBranch(open, transaction)).isEmpty();
         open.commit();
         assertThat(firstLedger.advance(horizon)).isTrue();
         assertThat(firstStore.forget(horizon)).isEqualTo(1);
@@ -77,7 +77,7 @@ class TwoInstancesTest {
     @Test
     void branchRowsCanBeWrittenAfterTheConnectionThatCreatedTheTablesCloses() throws SQLException {
         open.setAutoCommit(false);
-        assertThat(firstStore.insertInBranch(open, transaction(1), false)).isEmpty();
+        assertThat(firstStore.insertInBranch(open, transaction(1))).isEmpty();
         assertThat(firstStore.writeTombstone(transaction(2))).isEqualTo(TombstoneResult.STANDS);
     }
 
@@ -100,11 +100,11 @@ class TwoInstancesTest {
         TransactionId committed = transaction(1);
         commitAndForget(committed, TransactionId.upperBound(birth(1)));
 
-        assertThat(secondStore.insertInBranch(open, committed, false)).contains(Obstacle.FORGOTTEN);
+        assertThat(secondStore.insertInBranch(open, committed)).contains(Obstacle.FORGOTTEN);
 
         open.rollback();
         assertThat(secondStore.row(committed)).isEmpty();
-        assertThat(secondStore.insertInBranch(open, transaction(2), false)).isEmpty();
+        assertThat(secondStore.insertInBranch(open, transaction(2))).isEmpty();
     }
 
     @Test
