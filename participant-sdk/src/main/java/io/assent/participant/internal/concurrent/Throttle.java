@@ -4,10 +4,16 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Permits an action, such as a warning, at most once in each interval. This class is thread-safe. */
-public record Throttle(Duration interval, AtomicLong next) {
+public final class Throttle {
 
+    private final Duration interval;
+
+    /** The value of {@link System#nanoTime} from which the action is permitted again. */
+    private final AtomicLong next = new AtomicLong(System.nanoTime());
+
+    /** Creates a throttle that permits the first action at once. */
     public Throttle(Duration interval) {
-        this(interval, new AtomicLong(System.nanoTime()));
+        this.interval = interval;
     }
 
     /** Returns whether the action is due, and if so begins the next interval. */

@@ -45,7 +45,11 @@ public final class BranchDrain extends PhasedLifecycle {
     private volatile boolean draining;
     private volatile boolean closed;
 
-    /** Each step waits up to the timeout for branches to be decided. */
+    /**
+     * Creates the lifecycle bean of the first step.
+     *
+     * @param timeout how long each step waits for branches to be decided
+     */
     public BranchDrain(BranchRegistry branches, Duration timeout) {
         super(FIRST_PHASE);
         this.branches = branches;

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledFuture;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,9 +45,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Short, because the result is useful only while callers are still waiting for the branch's locks. */
-    private static final Duration ORPHAN_LOOKUP_TIMEOUT = Duration.ofSeconds(1);
-
     /** How long shutdown waits for running tasks. Long enough for a lookup and the actions that follow from it. */
     private static final Duration SHUTDOWN_TIMEOUT = LOOKUP_TIMEOUT.plusSeconds(5);
 
@@ -69,11 +65,15 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Scan lastScan;
     private volatile boolean started;
-    private volatile Set<LiveBranch> openBefore = Set.of();
 
     /** The result and time of one scan for prepared branches. */
     private record Scan(Instant time, Set<TransactionId> transactions) {}
 
+    /**
+     * Creates the recovery for one participant's branches.
+     *
+     * @param scanInterval the delay between scans for prepared branches
+     */
     public BranchRecovery(
             BranchRegistry branches,
             HorizonTracker horizons,
@@ -121,48 +121,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                 TICK,
                 () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> dispatch(branch, event))));
         schedule(TICK, this::lookUp);
-        schedule(TICK, this::rollBackOrphans);
-    }
-
-    /**
-     * Rolls back the branches whose transaction has ended without them (rule P12), including those that have voted early.
-     *
-     * <p>An initiator learns of a branch from the response to its call. If that call times out, the initiator aborts the
-     * transaction, but no ABORT message reaches the branch. The branch would then hold its locks until its deadline, so
-     * the calls that wait for those locks would time out too and leave further orphans. A contended row would never
-     * recover.
-     *
-     * <p>Only branches that were already open in the previous round are looked up, so short transactions cause no lookup.
-     */
-    private void rollBackOrphans() {
-        Set<LiveBranch> open =
-                branches.all().stream().filter(LiveBranch::mayBeOrphaned).collect(Collectors.toSet());
-        List<LiveBranch> candidates = open.stream()
-                .filter(openBefore::contains)
-                .limit(MAX_LOOKUP_SIZE)
-                .toList();
-        openBefore = open;
-        Set<LookupRequest.Item> aborted = candidates.isEmpty() ? Set.of() : abortedAmong(candidates);
-        candidates.stream()
-                .filter(branch -> aborted.contains(branch.lookupItem()))
-                .forEach(this::rollBackOrphan);
-    }
-
-    private Set<LookupRequest.Item> abortedAmong(List<LiveBranch> candidates) {
-        try {
-            return coordinators
-                    .lookup(
-                            candidates.stream().map(LiveBranch::lookupItem).toList(),
-                            Deadline.in(ORPHAN_LOOKUP_TIMEOUT))
-                    .outcomes()
-                    .stream()
-                    .filter(item -> LookupOutcome.ABORTED.name().equals(item.outcome()))
-                    .map(item -> new LookupRequest.Item(item.transaction(), item.branch()))
-                    .collect(Collectors.toSet());
-        } catch (RuntimeException e) {
-            LOG.debug("Failed to look up unprepared branches. They are rolled back at their deadlines.", e);
-            return Set.of();
-        }
+        OrphanedBranches orphans = new OrphanedBranches(branches, coordinators);
+        schedule(TICK, () -> orphans.find().forEach(this::rollBackOrphan));
     }
 
     private void rollBackOrphan(LiveBranch branch) {

@@ -58,7 +58,13 @@ public final class BranchRegistry implements AutoCloseable {
     private final ExecutorService callbackThreads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-callbacks-"));
 
-    /** Creates an empty registry, whose prepared branches look up their outcomes with these delays. */
+    /**
+     * Creates an empty registry.
+     *
+     * @param peers queries other members when no coordinator reports the outcome
+     * @param initialLookupDelay the delay before a prepared branch first looks up its outcome
+     * @param maxLookupDelay the maximum delay between lookups
+     */
     public BranchRegistry(
             BranchResource resource,
             Ledger ledger,

@@ -32,6 +32,7 @@ final class BranchTimers {
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
     private volatile @Nullable Deadline preCommitDeadline;
 
+    /** Creates timers whose lookups back off from the initial delay to the maximum. */
     BranchTimers(Duration initialDelay, Duration maxDelay) {
         this.initialDelay = initialDelay;
         this.maxDelay = maxDelay;

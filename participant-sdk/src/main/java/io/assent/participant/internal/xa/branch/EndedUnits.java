@@ -26,7 +26,11 @@ public final class EndedUnits {
     /** Whether the branch was found prepared although no unit had ended here, so that its changes are unknown. */
     private boolean adopted;
 
-    /** The caches are cleared when a branch whose changes are unknown may have committed. */
+    /**
+     * Creates an instance for a branch without units.
+     *
+     * @param clearCaches called when a branch whose changes are unknown may have committed
+     */
     EndedUnits(Executor callbackThread, Runnable clearCaches) {
         this.callbackThread = callbackThread;
         this.clearCaches = clearCaches;

@@ -49,6 +49,12 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-message-"));
 
+    /**
+     * Creates a handler for the branches of one participant.
+     *
+     * @param directVotes sends votes to the acceptors of Paxos Commit
+     * @param commitGate delays the acknowledgement of COMMIT until the work that follows the commit is done
+     */
     public MessageHandler(
             BranchRegistry branches,
             IncarnationTracker incarnations,

@@ -28,6 +28,12 @@ final class JsonPoster implements AutoCloseable {
     private final JdkClientHttpRequestFactory requests;
     private final HttpClient http;
 
+    /**
+     * Creates a client with its own connections.
+     *
+     * @param connectTimeout the timeout for establishing a connection
+     * @param readTimeout the timeout for receiving the complete response
+     */
     JsonPoster(Tls tls, Duration connectTimeout, Duration readTimeout) {
         this.tls = tls;
 

@@ -40,7 +40,13 @@ public final class PeerClient implements PeerInquirer, AutoCloseable {
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-peer-"));
 
-    /** Creates a client with its own connections. The request timeout covers the complete response. */
+    /**
+     * Creates a client with its own connections.
+     *
+     * @param secret the peers' secret, or null if they require none
+     * @param connectTimeout the timeout for establishing a connection
+     * @param requestTimeout the timeout for receiving the complete response
+     */
     public PeerClient(@Nullable PeerSecret secret, Tls tls, Duration connectTimeout, Duration requestTimeout) {
         this.secret = secret;
         this.post = new JsonPoster(tls, connectTimeout, requestTimeout);

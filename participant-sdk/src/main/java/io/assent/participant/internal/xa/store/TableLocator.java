@@ -66,7 +66,12 @@ public final class TableLocator {
         }
     }
 
-    /** Takes the schema that the application has declared for the tables, and the one that the pool selects. */
+    /**
+     * Creates the locator.
+     *
+     * @param tableSchema the schema that the application has declared for the tables, or null
+     * @param poolSchema the schema that the pool selects for each new connection, or null
+     */
     public TableLocator(
             String participant,
             DataSource dataSource,
