@@ -16,17 +16,22 @@ import org.slf4j.LoggerFactory;
 /**
  * Shuts a participant down gracefully, in two steps.
  *
- * <p>While the web server still accepts connections, calls for new branches are turned away. The accepted calls and the
- * existing branches get time to be decided, because the coordinators must reach them. Transactions that this service
- * initiates continue until the web server has finished its requests, and then {@linkplain AfterRequests get time too}.
+ * <ol>
+ *   <li>{@link #stop} runs while the web server still accepts connections, because the coordinators must reach the
+ *       branches. It turns away calls for new branches, and waits until the accepted calls and the existing branches are
+ *       decided. This service can still initiate transactions, which its running requests may need.
+ *   <li>{@link AfterRequests} runs once the web server has finished its requests. It admits no branch at all, and waits
+ *       for those of the transactions that this service has initiated.
+ * </ol>
  *
- * <p>Work that has not been prepared by then is abandoned. Prepared branches stay prepared in the resource, and are
- * recovered at the next startup.
+ * <p>Work that has not been prepared by the end of its step is rolled back. Prepared branches stay prepared in the
+ * resource, and are recovered at the next startup.
  */
 public final class BranchDrain extends PhasedLifecycle {
 
     /**
-     * Spring Boot's web server stops accepting connections and finishes its requests at {@code DEFAULT_PHASE - 1024}.
+     * Higher phases stop first. Spring Boot's web server stops accepting connections and finishes its requests at {@code
+     * DEFAULT_PHASE - 1024}, which lies between the two steps.
      */
     private static final int FIRST_PHASE = DEFAULT_PHASE - 512;
 
@@ -42,8 +47,8 @@ public final class BranchDrain extends PhasedLifecycle {
     /** The calls in progress that may open a branch, at most one for each request thread. */
     private final Set<TransactionContext> accepted = ConcurrentHashMap.newKeySet();
 
-    private volatile boolean draining;
-    private volatile boolean closed;
+    private volatile boolean firstStepBegun;
+    private volatile boolean secondStepBegun;
 
     /**
      * Creates the lifecycle bean of the first step.
@@ -56,10 +61,14 @@ public final class BranchDrain extends PhasedLifecycle {
         this.timeout = timeout;
     }
 
-    /** Lets a call open a branch, and makes the shutdown wait for it. Returns false if the shutdown has begun. */
+    /**
+     * Lets a call open a branch, and makes the shutdown wait for it until {@link #release}.
+     *
+     * @return false if the shutdown has begun. The call is registered even then, and the caller decides whether to serve it
+     */
     public boolean accept(TransactionContext call) {
         accepted.add(call);
-        return !draining;
+        return !firstStepBegun;
     }
 
     /** Ends the effect of {@link #accept}. */
@@ -69,23 +78,28 @@ public final class BranchDrain extends PhasedLifecycle {
 
     /** Returns whether the transaction may open a branch here. */
     public boolean admits(TransactionContext context) {
-        return !draining || (!closed && (context.isInitiated() || accepted.contains(context)));
+        if (!firstStepBegun) {
+            return true;
+        }
+        return !secondStepBegun && (context.isInitiated() || accepted.contains(context));
     }
 
     /** Accepts branches again after a stop. Spring's test context cache stops a context while others are in use. */
     @Override
     public void start() {
-        draining = false;
-        closed = false;
+        firstStepBegun = false;
+        secondStepBegun = false;
         super.start();
     }
 
     @Override
     public void stop() {
-        draining = true;
-        Set<LiveBranch> open = Set.copyOf(branches.all());
-        await(() -> accepted.isEmpty() && noneIsBusy(branch -> !branch.isOwn() || open.contains(branch)));
-        abandon(branch -> !branch.isOwn());
+        firstStepBegun = true;
+        Set<LiveBranch> existing = Set.copyOf(branches.all());
+        Predicate<LiveBranch> ofReceivedCall = branch -> !branch.isOwn();
+        // The branches of transactions that this service initiates from now on are left to the second step.
+        await(() -> accepted.isEmpty() && noneIsBusy(ofReceivedCall.or(existing::contains)));
+        abandon(ofReceivedCall);
         super.stop();
     }
 
@@ -118,7 +132,7 @@ public final class BranchDrain extends PhasedLifecycle {
 
         @Override
         public void stop() {
-            closed = true;
+            secondStepBegun = true;
             await(() -> noneIsBusy(LiveBranch::isOwn));
             abandon(branch -> true);
             long prepared = branches.countPrepared();

@@ -11,8 +11,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock of one branch, which is held for one event or one query. Units and reads last longer, so they do not hold it,
- * and instead take turns through {@link #awaitTurn}. All methods except {@link #lock} need the lock.
+ * The lock of one {@link LiveBranch}, which is held for one event or one query.
+ *
+ * <p>A unit of work or a {@link BranchRead} lasts longer, and must not keep a coordinator's message waiting. It therefore
+ * does not hold the lock, and others wait for its end in {@link #awaitTurn}. All methods except {@link #lock} need the lock.
  */
 final class BranchLock {
 
@@ -34,7 +36,8 @@ final class BranchLock {
     /** Acquires the lock regardless of interrupts, and runs the action periodically while another thread holds it. */
     void lock(Runnable whileWaiting) {
         boolean interrupted = false;
-        for (boolean locked = lock.tryLock(); !locked; ) {
+        boolean locked = lock.tryLock();
+        while (!locked) {
             whileWaiting.run();
             try {
                 locked = lock.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS);

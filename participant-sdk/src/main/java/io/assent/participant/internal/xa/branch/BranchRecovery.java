@@ -30,10 +30,14 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
- * Recovers in-doubt branches, rolls back orphaned ones, and notifies branches when their deadline has passed.
+ * Completes the branches that no coordinator's message completes. It repeats four tasks in the background:
  *
- * <p>It scans the resource for prepared branches at startup and periodically. It then polls the coordinators for the
- * outcome of each in-doubt branch, because a prepared branch never decides on its own.
+ * <ul>
+ *   <li>{@link #findPrepared} scans the resource for prepared branches, such as those of a crashed instance.
+ *   <li>{@link #lookUpOutcomes} asks the coordinators about in-doubt branches, which never decide on their own.
+ *   <li>{@link #checkDeadlines} notifies the branches whose deadline has passed.
+ *   <li>{@link OrphanedBranches} finds the branches whose transaction has ended without them, which are rolled back.
+ * </ul>
  */
 public final class BranchRecovery extends PhasedLifecycle implements DisposableBean {
 
@@ -41,6 +45,9 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
 
     /** How many branches may wait for the database before others queue. Each wait has a time limit. */
     private static final int BRANCH_THREADS = 32;
+
+    /** One for each periodic task and one for the first refresh, so that a slow one cannot delay the deadlines. */
+    private static final int SCHEDULER_THREADS = 5;
 
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
@@ -62,9 +69,13 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     /** The branches with an unfinished task. Each has at most one, which bounds the queue by the number of branches. */
     private final Set<LiveBranch> busy = ConcurrentHashMap.newKeySet();
 
-    private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
+    /** The prepared branches that have been reported as belonging to another cluster. */
+    private final Set<TransactionId> reportedForeign = ConcurrentHashMap.newKeySet();
+
     private volatile @Nullable Scan lastScan;
-    private volatile boolean started;
+
+    /** False only before the first start, when {@link #startEarly} runs the tasks on its own thread. */
+    private volatile boolean usesBranchThreads;
 
     /** The result and time of one scan for prepared branches. */
     private record Scan(Instant time, Set<TransactionId> transactions) {}
@@ -91,7 +102,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         branchThreads.setCorePoolSize(BRANCH_THREADS);
         branchThreads.setAllowCoreThreadTimeOut(true);
         BackgroundThreads.configure(branchThreads, "assent-recovery-branch-", SHUTDOWN_TIMEOUT);
-        scheduler.setPoolSize(5); // So that a slow database or coordinator cannot delay deadlines.
+        scheduler.setPoolSize(SCHEDULER_THREADS);
         BackgroundThreads.configure(scheduler, "assent-recovery-", SHUTDOWN_TIMEOUT);
         scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
     }
@@ -102,7 +113,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
      */
     public void startEarly() {
         findPrepared();
-        lookUp();
+        lookUpOutcomes();
         start();
     }
 
@@ -113,41 +124,44 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         }
         super.start();
         branchThreads.initialize();
-        started = true;
+        usesBranchThreads = true;
         scheduler.initialize();
         scheduler.execute(incarnations::refresh);
         schedule(scanInterval, this::findPrepared);
-        schedule(
-                TICK,
-                () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> dispatch(branch, event))));
-        schedule(TICK, this::lookUp);
+        schedule(TICK, this::checkDeadlines);
+        schedule(TICK, this::lookUpOutcomes);
         OrphanedBranches orphans = new OrphanedBranches(branches, coordinators);
         schedule(TICK, () -> orphans.find().forEach(this::rollBackOrphan));
     }
 
+    private void checkDeadlines() {
+        for (LiveBranch branch : branches.all()) {
+            branch.dueEvent().ifPresent(event -> dispatch(branch, event));
+        }
+    }
+
     private void rollBackOrphan(LiveBranch branch) {
-        run(branch, () -> {
+        submit(branch, () -> {
             LOG.info(
                     "Rolling back a branch whose transaction has ended without it: transaction={}",
                     branch.transaction());
             branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED));
-            if (branch.inDoubt().isPresent()) {
+            if (branch.isInDoubt()) { // It has voted early, and a prepared branch ignores the first event.
                 branch.dispatch(new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
             }
         });
     }
 
     private void dispatch(LiveBranch branch, BranchEvent event) {
-        run(branch, () -> branch.dispatch(event));
+        submit(branch, () -> branch.dispatch(event));
     }
 
     /**
-     * Runs a task apart from those of other branches, so that one that waits for a silent connection delays no other. The
-     * task is skipped, and retried later, if the branch still has one. Before the start, it runs on the calling thread,
-     * so that {@link #startEarly} can wait for it.
+     * Runs a branch's task on a thread of its own, so that a branch with a silent connection delays no other. The task is
+     * skipped if the branch still has one, and a later round submits it again.
      */
-    private void run(LiveBranch branch, Runnable task) {
-        if (!started) {
+    private void submit(LiveBranch branch, Runnable task) {
+        if (!usesBranchThreads) {
             task.run();
         } else if (busy.add(branch)) {
             try {
@@ -177,32 +191,34 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
      * Adopts the resource's prepared branches whose transactions this participant's coordinators began.
      *
      * <p>After the first scan, a branch is adopted only if the previous scan listed it too. Another instance may have
-     * just prepared it and be about to complete it.
+     * just prepared it and be about to complete it. A branch of another cluster is only reported, and never in the first
+     * scan.
      */
     private void findPrepared() {
         Scan before = lastScan;
         Scan now = new Scan(Instant.now(), branches.listPrepared());
         lastScan = now;
-        List<TransactionId> unknown = new ArrayList<>();
+        List<TransactionId> ofUnknownOrigin = new ArrayList<>();
         for (TransactionId transaction : now.transactions()) {
-            if (before != null && !before.transactions().contains(transaction)) {
+            boolean newlyPrepared = before != null && !before.transactions().contains(transaction);
+            if (newlyPrepared) {
                 continue;
             }
             if (incarnations.isKnown(transaction)) {
                 LiveBranch branch = branches.getOrCreate(transaction);
-                run(branch, branch::foundPrepared);
-            } else if (!foreign.contains(transaction)) {
-                unknown.add(transaction);
+                submit(branch, branch::foundPrepared);
+            } else if (!reportedForeign.contains(transaction)) {
+                ofUnknownOrigin.add(transaction);
             }
         }
-        foreign.retainAll(now.transactions());
-        if (before != null && !unknown.isEmpty()) {
-            incarnations.foreignAmong(unknown).forEach(transaction -> reportForeign(transaction, before.time()));
+        reportedForeign.retainAll(now.transactions());
+        if (before != null && !ofUnknownOrigin.isEmpty()) {
+            incarnations.foreignAmong(ofUnknownOrigin).forEach(transaction -> reportForeign(transaction, before.time()));
         }
     }
 
     private void reportForeign(TransactionId transaction, Instant since) {
-        foreign.add(transaction);
+        reportedForeign.add(transaction);
         notices.record(
                 transaction,
                 Notice.FOREIGN_IN_DOUBT,
@@ -213,11 +229,10 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                         + " complete the branch with \"assent prepared-branches\", as described in the runbook.");
     }
 
-    private void lookUp() {
+    private void lookUpOutcomes() {
         List<LiveBranch> due = branches.all().stream()
                 .filter(branch -> !busy.contains(branch))
-                .filter(branch ->
-                        branch.inDoubt().map(BranchTimers::isLookupDue).orElse(false))
+                .filter(branch -> branch.isInDoubt() && branch.timers().takeDueLookup())
                 .limit(MAX_LOOKUP_SIZE)
                 .toList();
         if (due.isEmpty()) {
@@ -230,14 +245,14 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
         } catch (CoordinatorUnavailableException e) {
             LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
-            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(false)));
+            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ false)));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
                     "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
                     due.size(),
                     e.getMessage());
-            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(true)));
+            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true)));
             return;
         } catch (RuntimeException e) {
             LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
@@ -259,7 +274,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                 item.transaction(),
                 item.outcome());
         BranchEvent event = outcome.get() == LookupOutcome.PENDING
-                ? new BranchEvent.OutcomeNotLearned(true)
+                ? new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true)
                 : new BranchEvent.OutcomeLearned(outcome.get());
         branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> dispatch(branch, event));
     }

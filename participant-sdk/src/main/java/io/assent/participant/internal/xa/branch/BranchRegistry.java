@@ -3,7 +3,6 @@ package io.assent.participant.internal.xa.branch;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.BranchResource;
 import io.assent.participant.Ledger;
-import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
@@ -16,18 +15,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The registry of the branches that this instance holds for one participant.
+ * The branches that this instance holds for one participant, by transaction. The application's work, coordinators'
+ * messages and recovery all find their {@link LiveBranch} here.
  *
  * <p>It contains active branches, branches that await a decision, and briefly any branch that a message refers to. Its
  * size is bounded by the resource's capacity, the number of prepared branches in the resource, and the messages in
@@ -39,24 +36,21 @@ public final class BranchRegistry implements AutoCloseable {
 
     private final BranchResource resource;
     private final Ledger ledger;
-    private final LiveBranch.Collaborators collaborators;
+    private final BranchCollaborators collaborators;
     private final Duration initialLookupDelay;
     private final Duration maxLookupDelay;
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
     private final RecentAborts recentAborts = new RecentAborts();
+    private final CallbackRunner callbacks = new CallbackRunner();
 
-    private volatile CommitGate commitGate = CommitGate.OPEN;
     private volatile @Nullable ObservationRegistry observations;
     private volatile @Nullable Runnable clearCaches;
 
-    /** Recovery starts before the mapper does, and a cache can outlive the process, so an earlier commit is remembered. */
+    /**
+     * Whether an adopted branch may have committed. Recovery starts before Hibernate does, so {@link #clearCaches} may be
+     * set only afterwards, and a cache that outlives the process would then keep obsolete values.
+     */
     private volatile boolean hasAdoptedCommit;
-
-    /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
-    private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
-
-    private final ExecutorService callbackThreads =
-            Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-callbacks-"));
 
     /**
      * Creates an empty registry.
@@ -74,7 +68,7 @@ public final class BranchRegistry implements AutoCloseable {
             Duration maxLookupDelay) {
         this.resource = resource;
         this.ledger = ledger;
-        this.collaborators = new LiveBranch.Collaborators(
+        this.collaborators = new BranchCollaborators(
                 notices,
                 recentAborts,
                 new ReadOnlyVotes(),
@@ -91,12 +85,13 @@ public final class BranchRegistry implements AutoCloseable {
 
     /** Makes the callbacks of a branch wait at the gate, so that they see its changes to files and caches. */
     public void delayCallbacksBy(CommitGate gate) {
-        commitGate = gate;
+        callbacks.delayBy(gate);
     }
 
     /**
-     * Sets the action that clears the mapper's caches after the commit of a branch whose work was done by another
-     * process. It runs at once if such a branch has already committed, as it can during startup.
+     * Sets the action that clears Hibernate's caches after the commit of an <i>adopted</i> branch. Another process did
+     * the work of such a branch, so this one does not know which rows it has changed. The action runs at once if such a
+     * branch has already committed, as it can during startup.
      */
     public void afterAdoptedCommit(Runnable action) {
         clearCaches = action;
@@ -126,8 +121,7 @@ public final class BranchRegistry implements AutoCloseable {
 
     /** Returns whether a branch's token names another database. Earlier releases and other clients name none. */
     public boolean isOfOtherDatabase(String token) {
-        String own = ledger.databaseId();
-        return !own.isEmpty() && token.indexOf('.') == own.length() && !token.startsWith(own);
+        return BranchTokens.namesOtherDatabase(token, ledger.databaseId());
     }
 
     /** Returns how many messages to process concurrently. Any more would only wait for connections. */
@@ -138,22 +132,22 @@ public final class BranchRegistry implements AutoCloseable {
     /** Returns the number of branches that accept work, whether or not a unit is running. */
     long countWorking() {
         return live.values().stream()
-                .filter(branch -> branch.work().isPresent() && branch.inDoubt().isEmpty())
+                .filter(branch -> branch.work().isPresent() && !branch.isInDoubt())
                 .count();
     }
 
     /** Returns the number of prepared branches that await a decision. */
     long countPrepared() {
         return live.values().stream()
-                .filter(branch -> branch.inDoubt().isPresent())
+                .filter(LiveBranch::isInDoubt)
                 .count();
     }
 
     /** Returns how long the oldest in-doubt branch has been in doubt in this process, or zero if there is none. */
     public Duration longestInDoubt() {
         return live.values().stream()
-                .flatMap(branch -> branch.inDoubt().stream())
-                .map(BranchTimers::timeInDoubt)
+                .filter(LiveBranch::isInDoubt)
+                .map(branch -> branch.timers().timeInDoubt())
                 .max(Duration::compareTo)
                 .orElse(Duration.ZERO);
     }
@@ -166,7 +160,7 @@ public final class BranchRegistry implements AutoCloseable {
     /** Returns whether this instance has a working or in-doubt branch of the transaction. */
     public boolean isBusyWith(TransactionId transaction) {
         return find(transaction)
-                .filter(branch -> branch.work().isPresent() || branch.inDoubt().isPresent())
+                .filter(branch -> branch.work().isPresent() || branch.isInDoubt())
                 .isPresent();
     }
 
@@ -222,7 +216,7 @@ public final class BranchRegistry implements AutoCloseable {
         return live.computeIfAbsent(transaction, this::newBranch);
     }
 
-    /** Notifies the branches that are now at or below a horizon. */
+    /** Notifies the branches whose transactions the coordinators have now forgotten. See {@link HorizonTracker}. */
     void horizonAdvanced() {
         for (LiveBranch branch : all()) {
             if (ledger.isForgotten(branch.transaction())) {
@@ -251,40 +245,26 @@ public final class BranchRegistry implements AutoCloseable {
                 participant(),
                 transaction,
                 observations,
-                () -> ledger.databaseId() + "." + UUID.randomUUID().toString().substring(9));
-        return new LiveBranch(
-                ParticipantBranch.unknown(
-                        transaction,
-                        participant(),
-                        ledger.isForgotten(transaction),
-                        recentAborts.of(transaction).orElse(null)),
-                operations,
-                new BranchTimers(initialLookupDelay, maxLookupDelay),
-                new EndedUnits(callbacks -> runCallbacks(transaction, callbacks), () -> onAdoptedCommit(transaction)),
-                collaborators);
-    }
-
-    private void runCallbacks(TransactionId transaction, Runnable callbacks) {
-        runningCallbacks.merge(transaction, 1, Integer::sum);
-        callbackThreads.execute(() -> {
-            try {
-                commitGate.await(transaction);
-                callbacks.run();
-            } finally {
-                runningCallbacks.computeIfPresent(transaction, (id, count) -> count == 1 ? null : count - 1);
-            }
-        });
+                () -> BranchTokens.create(ledger.databaseId()));
+        boolean forgotten = ledger.isForgotten(transaction);
+        String earlierAbortReason = recentAborts.of(transaction).orElse(null);
+        ParticipantBranch state =
+                ParticipantBranch.unknown(transaction, participant(), forgotten, earlierAbortReason);
+        BranchTimers timers = new BranchTimers(initialLookupDelay, maxLookupDelay);
+        EndedUnits endedUnits =
+                new EndedUnits(task -> callbacks.submit(transaction, task), () -> onAdoptedCommit(transaction));
+        return new LiveBranch(state, operations, timers, endedUnits, collaborators);
     }
 
     /** Returns whether this instance has neither a branch of the transaction nor any of its callbacks left to run. */
     public boolean isDoneWith(TransactionId transaction) {
         // In this order, because a branch submits its callbacks before it is dropped.
-        return !live.containsKey(transaction) && !runningCallbacks.containsKey(transaction);
+        return !live.containsKey(transaction) && !callbacks.hasUnfinished(transaction);
     }
 
     /** Stops accepting callbacks and waits for those that are running. */
     @Override
     public void close() {
-        callbackThreads.close();
+        callbacks.close();
     }
 }

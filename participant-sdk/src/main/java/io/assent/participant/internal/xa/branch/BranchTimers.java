@@ -24,12 +24,17 @@ final class BranchTimers {
     // The monitor guards the schedule of the lookups.
     private long inDoubtSince;
     private Duration delay;
+
+    /** Null until the branch is in doubt. */
     private @Nullable Deadline nextLookup;
 
     /** The transaction's deadline according to the latest call. Without a call, the longest timeout is assumed. */
     private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
 
-    /** The time after which no coordinator can still be waiting for other members to pre-commit. */
+    /**
+     * Under three-phase commit, the time after which no coordinator can still be waiting for other members to pre-commit,
+     * so that this branch may commit on its own.
+     */
     private volatile @Nullable Deadline preCommitDeadline;
 
     /** Creates timers whose lookups back off from the initial delay to the maximum. */
@@ -59,16 +64,23 @@ final class BranchTimers {
 
     /** Returns the event that the passage of time has caused, if there is one. */
     Optional<BranchEvent> dueEvent(ParticipantBranch now) {
-        boolean open = now.work() != null && (now.transaction().protocol().preCommits() || !now.isInDoubt());
-        if (open && !now.overdue() && deadline.isOver()) {
+        if (isAffectedByDeadline(now) && !now.overdue() && deadline.isOver()) {
             return Optional.of(new BranchEvent.DeadlinePassed());
         }
+        return isPreCommitTimeoutDue(now) ? Optional.of(new BranchEvent.PreCommitTimedOut()) : Optional.empty();
+    }
+
+    /** The deadline rolls back unprepared work. Under three-phase commit, it also lets a prepared branch ask its peers. */
+    private static boolean isAffectedByDeadline(ParticipantBranch branch) {
+        return branch.work() != null && (branch.transaction().protocol().preCommits() || !branch.isInDoubt());
+    }
+
+    private boolean isPreCommitTimeoutDue(ParticipantBranch branch) {
         Deadline until = preCommitDeadline;
-        boolean preCommitTimedOut = until != null
+        return until != null
                 && until.isOver()
-                && now.condition() instanceof BranchCondition.PreCommitted known
-                && !known.preCommitTimedOut();
-        return preCommitTimedOut ? Optional.of(new BranchEvent.PreCommitTimedOut()) : Optional.empty();
+                && branch.condition() instanceof BranchCondition.PreCommitted preCommitted
+                && !preCommitted.preCommitTimedOut();
     }
 
     /** Starts the schedule when the branch becomes prepared. */
@@ -87,13 +99,15 @@ final class BranchTimers {
         return nextLookup == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - inDoubtSince);
     }
 
-    /** Returns whether a lookup is due, and if so schedules the next one. */
-    synchronized boolean isLookupDue() {
+    /** Returns whether a lookup is due, and if so schedules the next one, with a delay that doubles each time. */
+    synchronized boolean takeDueLookup() {
         if (nextLookup == null || !nextLookup.isOver()) {
             return false;
         }
-        nextLookup = Deadline.in(delay.plusMillis(ThreadLocalRandom.current().nextLong(delay.toMillis() / 4 + 1)));
-        delay = delay.multipliedBy(2).compareTo(maxDelay) < 0 ? delay.multipliedBy(2) : maxDelay;
+        long jitterMillis = ThreadLocalRandom.current().nextLong(delay.toMillis() / 4 + 1);
+        nextLookup = Deadline.in(delay.plusMillis(jitterMillis));
+        Duration doubled = delay.multipliedBy(2);
+        delay = doubled.compareTo(maxDelay) < 0 ? doubled : maxDelay;
         return true;
     }
 }

@@ -10,9 +10,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Holds what the ended units of one branch leave until its outcome is known: their callbacks and their changes to a
- * mapper's cache. Both are lost if the process dies first. The package-private methods that change it need the branch's
- * lock.
+ * Keeps the callbacks and the cache invalidations of a branch's ended units of work until the branch's outcome is known.
+ * Both are lost if the process dies first.
+ *
+ * <p>It also counts the units whose work is in the branch. A unit can be <i>undone</i> by a rollback to its savepoint,
+ * for a retry or an optional call. That discards all later work too, so only the latest unit may be undone.
+ *
+ * <p>The package-private methods that change this object need the branch's lock.
  */
 public final class EndedUnits {
 
@@ -21,7 +25,7 @@ public final class EndedUnits {
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
     private final CacheChanges cacheChanges = new CacheChanges();
     private final AtomicInteger kept = new AtomicInteger();
-    private volatile boolean any;
+    private volatile boolean hasEndedUnit;
 
     /** Whether the branch was found prepared although no unit had ended here, so that its changes are unknown. */
     private boolean adopted;
@@ -37,8 +41,8 @@ public final class EndedUnits {
     }
 
     /** Returns whether any unit has ended here, so that this instance knows the branch's changes. */
-    boolean any() {
-        return any;
+    boolean hasEndedUnit() {
+        return hasEndedUnit;
     }
 
     /** Returns the number of units that have not been undone. */
@@ -51,7 +55,7 @@ public final class EndedUnits {
         kept.incrementAndGet();
     }
 
-    /** Stops counting the unit at this position, which starts at 1. Returns false unless it is the latest one. */
+    /** Stops counting a unit that is to be undone. Returns false unless its position, from 1, is the latest one. */
     public boolean retractLatest(int position) {
         return kept.compareAndSet(position, position - 1);
     }
@@ -62,14 +66,14 @@ public final class EndedUnits {
     }
 
     void add(List<TransactionSynchronization> unitCallbacks, CacheChanges changes) {
-        any = true;
+        hasEndedUnit = true;
         callbacks.addAll(unitCallbacks);
         cacheChanges.addAll(changes);
     }
 
-    /** Records that the branch is prepared. */
+    /** Records that the branch is prepared. If no unit has ended here, another process has done its work. */
     void branchIsInDoubt() {
-        adopted = adopted || !any;
+        adopted = adopted || !hasEndedUnit;
     }
 
     /** Invalidates the caches, and then starts the callbacks, once the branch is neither open nor in doubt. */

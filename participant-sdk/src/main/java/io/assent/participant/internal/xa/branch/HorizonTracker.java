@@ -19,8 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the coordinators' horizons and deletes the branch records below them. Records are never deleted by age (rule
- * P7).
+ * Deletes the branch records that no coordinator can ask about any more.
+ *
+ * <p>A <i>horizon</i> is the ID up to which a group of coordinators has finished and forgotten its transactions. This
+ * class stores each new horizon, and then deletes the records at or below it. Records are never deleted by age (rule P7).
  *
  * <p>A false horizon would delete commit records and block all new branches, permanently. A horizon in an incoming
  * request is therefore only a prompt to query the configured coordinators, and only their response is stored.
@@ -63,12 +65,17 @@ public final class HorizonTracker implements AutoCloseable {
                 .filter(horizon -> horizon != null && TransactionId.looksLikeOne(horizon))
                 .limit(MAX_ANNOUNCED)
                 .toList();
-        if (!wellFormed.isEmpty() && announced.getAndSet(wellFormed).isEmpty()) {
-            threads.execute(() -> confirm(announced.getAndSet(List.of())));
+        if (wellFormed.isEmpty()) {
+            return;
+        }
+        boolean taskIsQueued = !announced.getAndSet(wellFormed).isEmpty();
+        if (!taskIsQueued) {
+            threads.execute(() -> askCoordinators(announced.getAndSet(List.of())));
         }
     }
 
-    private void confirm(List<String> horizons) {
+    /** Advances to the horizons that the coordinators report, and warns if these fall short of the announced ones. */
+    private void askCoordinators(List<String> horizons) {
         // A lookup returns the horizon of every group that it mentions, even if the queried node does not host it.
         List<LookupRequest.Item> probes = horizons.stream()
                 .map(horizon -> new LookupRequest.Item(transactionNear(horizon), branches.participant()))
@@ -86,11 +93,12 @@ public final class HorizonTracker implements AutoCloseable {
         }
     }
 
-    /** A horizon is not a valid transaction ID, because its protocol bits are all set. */
+    /** Returns a valid transaction ID of the horizon's group. The horizon is none, because its protocol bits are all set. */
     private static String transactionNear(String horizon) {
         return horizon.substring(0, BIRTH_TEXT_LENGTH) + "0".repeat(TransactionId.TEXT_LENGTH - BIRTH_TEXT_LENGTH);
     }
 
+    /** Returns whether the confirmed horizon is of the same group and incarnation, and at least as far. */
     private static boolean covers(String confirmed, String horizon) {
         return confirmed.regionMatches(0, horizon, 0, TransactionId.INCARNATION_TEXT_LENGTH)
                 && confirmed.compareTo(horizon) >= 0;
@@ -102,7 +110,7 @@ public final class HorizonTracker implements AutoCloseable {
         }
     }
 
-    /** Advances to the horizons in a coordinator's response. */
+    /** Advances to the horizons in a coordinator's response to this participant, which need no verification. */
     void accept(@Nullable List<String> horizons) {
         Objects.requireNonNullElse(horizons, List.<String>of()).stream()
                 .filter(this::advance)

@@ -13,10 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks which group incarnations belong to the participant's own coordinators.
+ * Tells the transactions of the participant's own coordinators from those of another cluster.
  *
- * <p>A branch is prepared ahead of PREPARE only for those incarnations, so that headers from an unknown sender cannot
- * hold locks forever.
+ * <p>Each transaction ID contains the <i>incarnation</i> of the group of coordinators that began it, which is a random
+ * identifier. The {@link Ledger} stores those that the configured coordinators have confirmed.
+ *
+ * <p>Recovery completes only the branches of those incarnations, and only those may be prepared ahead of PREPARE.
+ * Otherwise the headers of an unknown sender could prepare a branch that no coordinator decides, and that holds its
+ * locks forever.
  */
 public final class IncarnationTracker {
 
@@ -61,12 +65,17 @@ public final class IncarnationTracker {
     List<TransactionId> foreignAmong(List<TransactionId> transactions) {
         return refresh()
                 .map(groups -> transactions.stream()
-                        .filter(transaction -> groups.stream()
-                                .filter(group -> group.id() == transaction.group())
-                                .allMatch(group -> isOfAnotherIncarnation(transaction, group)))
-                        .filter(transaction -> !ledger.knows(transaction))
+                        .filter(transaction -> isForeign(transaction, groups))
                         .toList())
                 .orElse(List.of());
+    }
+
+    /** A transaction is also foreign if the cluster has no group with its number. */
+    private boolean isForeign(TransactionId transaction, List<ClusterView.Group> groups) {
+        boolean unknownToCluster = groups.stream()
+                .filter(group -> group.id() == transaction.group())
+                .allMatch(group -> isOfAnotherIncarnation(transaction, group));
+        return unknownToCluster && !ledger.knows(transaction);
     }
 
     private static boolean isOfAnotherIncarnation(TransactionId transaction, ClusterView.Group group) {

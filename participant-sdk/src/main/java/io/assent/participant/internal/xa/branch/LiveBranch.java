@@ -17,13 +17,11 @@ import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
-import io.assent.protocol.participant.ReadOnlyVotes;
 import io.assent.protocol.participant.Work;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,14 +30,17 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * The runtime of one branch that this instance holds.
+ * One transaction's branch in this instance, from its first use until it has committed or rolled back.
  *
- * <p>The protocol's decisions are made by the participant's <em>role</em>, which is the pure state machine {@link
- * ParticipantBranch}. Units of work, coordinators' messages and recovery each give this class an event. {@link #perform}
- * passes it to the role under the branch's lock, and executes the resulting actions on the resource.
+ * <p>The pure state machine {@link ParticipantBranch} makes the protocol's decisions. The application, coordinators'
+ * messages and recovery each give this class an event. {@link #perform} passes it to the state machine under the branch's
+ * lock, and executes the resulting actions on the resource, which is the database.
  *
- * <p>A unit runs without that lock, so messages are accepted meanwhile, and the role accounts for that. The
- * deadline ends a unit without its thread (rule P15). This object is dropped as soon as it holds nothing that would be lost, because the authoritative state is in the resource.
+ * <p>The application uses the branch in <i>units of work</i>, which are local transactions such as a {@code @Branch}
+ * method, and between them in {@linkplain BranchRead reads}. They take turns. A unit runs without the lock, so messages
+ * are accepted meanwhile, and the deadline can end a unit whose thread is stuck (rule P15).
+ *
+ * <p>The authoritative state is in the resource, so the registry <i>drops</i> this object as soon as it holds nothing else.
  */
 public final class LiveBranch {
 
@@ -48,7 +49,7 @@ public final class LiveBranch {
     private final TransactionId transaction;
     private final ResourceBranch resource;
     private final ResourceOperations operations;
-    private final Collaborators collaborators;
+    private final BranchCollaborators collaborators;
     private final BranchLock lock;
     private final BranchTimers timers;
     private final EndedUnits endedUnits;
@@ -64,9 +65,7 @@ public final class LiveBranch {
 
     private volatile Standing standing = Standing.CALLED;
     private volatile boolean mayHaveChanges;
-
-    /** The value of {@link #mayHaveChanges} before the latest unit began. */
-    private volatile boolean hadChanges;
+    private volatile boolean hadChangesBeforeUnit;
 
     /** The running unit of work, if any. */
     private @Nullable Unit unit;
@@ -74,10 +73,10 @@ public final class LiveBranch {
     /** Cancels the call that a read is making, if any. That call holds the lock. */
     private volatile @Nullable Runnable cancelRead;
 
-    /** The pending reply to a message that the role can handle only after the unit has ended. */
+    /** The pending reply to a message that the state machine can handle only after the unit has ended. */
     private @Nullable CompletableFuture<Optional<Reply>> pendingReply;
 
-    /** The branch's relation to the initiator, which decides whether the transaction can end without it (rule P12). */
+    /** How the initiator knows of the branch. If it may not, the branch can become an orphan (rule P12). */
     private enum Standing {
         /** The initiator learns of the branch from a response, which may be lost. */
         CALLED,
@@ -86,18 +85,6 @@ public final class LiveBranch {
         /** This service is the initiator, and has worked in the branch itself. This standing is final. */
         OWN
     }
-
-    /**
-     * The collaborators that all branches of a participant share.
-     *
-     * @param dropped called once for each branch, when it no longer holds anything that would be lost
-     */
-    record Collaborators(
-            NoticeCounters notices,
-            RecentAborts recentAborts,
-            ReadOnlyVotes readOnlyVotes,
-            PeerInquirer peers,
-            Consumer<LiveBranch> dropped) {}
 
     /** A unit of work that runs in the branch. */
     public interface Unit {
@@ -116,7 +103,8 @@ public final class LiveBranch {
      * The parameters of a request to work in a branch.
      *
      * @param token the token of the branch that the request expects, or null if it knows none
-     * @param newCall whether the unit counts as a call (L8), as a request's first unit and each unit of an initiator do
+     * @param newCall whether the unit adds to the count of calls that PREPARE verifies (rule L8), as a request's first
+     *     unit and each unit of an initiator do
      * @param byInitiator whether the work belongs to the initiator itself, rather than to a call that it has made
      */
     public record WorkRequest(
@@ -132,10 +120,10 @@ public final class LiveBranch {
             ResourceOperations operations,
             BranchTimers timers,
             EndedUnits endedUnits,
-            Collaborators collaborators) {
+            BranchCollaborators collaborators) {
         this.transaction = state.transaction();
         this.state = state;
-        this.resource = operations.resource;
+        this.resource = operations.resource();
         this.operations = operations;
         this.lock = new BranchLock(transaction);
         this.timers = timers;
@@ -157,21 +145,26 @@ public final class LiveBranch {
         return Optional.ofNullable(state.work());
     }
 
-    /** Returns the timers, which schedule the lookups, if the branch is in doubt, otherwise empty. */
-    Optional<BranchTimers> inDoubt() {
-        return state.isInDoubt() ? Optional.of(timers) : Optional.empty();
+    /** Returns whether the branch is prepared and does not know its outcome. */
+    boolean isInDoubt() {
+        return state.isInDoubt();
+    }
+
+    BranchTimers timers() {
+        return timers;
     }
 
     /** Returns whether the initiator may know nothing of the branch's unprepared work, or of its early vote. */
     boolean mayBeOrphaned() {
-        boolean undecided = state.condition() instanceof BranchCondition.Working
-                || (standing == Standing.VOTED_EARLY
-                        && state.isInDoubt()
-                        && !timers.deadline().isOver());
+        boolean undecided = state.condition() instanceof BranchCondition.Working || hasOpenEarlyVote();
         return !isOwn() && undecided && canCommit();
     }
 
-    /** The role records an explanation as soon as the branch must roll back. */
+    private boolean hasOpenEarlyVote() {
+        return standing == Standing.VOTED_EARLY && isInDoubt() && !timers.deadline().isOver();
+    }
+
+    /** The state machine records an explanation as soon as the branch must roll back. */
     private boolean canCommit() {
         return state.explanation() == null;
     }
@@ -188,7 +181,7 @@ public final class LiveBranch {
 
     /** Records that the running unit, which is about to end, has changed nothing. */
     public void unitHasOnlyRead() {
-        mayHaveChanges = hadChanges;
+        mayHaveChanges = hadChangesBeforeUnit;
     }
 
     public EndedUnits endedUnits() {
@@ -201,14 +194,26 @@ public final class LiveBranch {
         try {
             return work.get();
         } finally {
-            if (!dropped && unit == null && pendingReply == null && state.mayBeDropped()) {
+            if (!dropped && holdsNothing()) {
                 dropped = true;
-                collaborators.dropped().accept(this);
+                collaborators.onDropped().accept(this);
             }
             lock.unlock();
         }
     }
 
+    private void runWithLock(Runnable work) {
+        this.<@Nullable Void>withLock(() -> {
+            work.run();
+            return null;
+        });
+    }
+
+    private boolean holdsNothing() {
+        return unit == null && pendingReply == null && state.mayBeDropped();
+    }
+
+    /** A read holds the lock during its statement, so a stuck one would keep the deadline from ending the branch. */
     private void cancelOverdueRead() {
         Runnable cancel = cancelRead;
         if (cancel != null && timers.deadline().isOver()) {
@@ -220,7 +225,7 @@ public final class LiveBranch {
      * Begins a unit of work, after waiting for any running unit to end.
      *
      * @return false if this branch has been dropped and must be looked up again
-     * @throws BranchRefusedException if the role rejects the work, or the deadline expires while another unit runs
+     * @throws BranchRefusedException if the state machine rejects the work, or the deadline expires while another unit runs
      */
     boolean begin(WorkRequest request, Unit next) {
         return withLock(() -> {
@@ -242,7 +247,7 @@ public final class LiveBranch {
                 throw Rejections.of(
                         rejection.reason(), transaction, request.deadline().isOver(), resource);
             }
-            hadChanges = mayHaveChanges;
+            hadChangesBeforeUnit = mayHaveChanges;
             mayHaveChanges = mayHaveChanges || request.writing();
             next.admittedTo(this, resource);
             unit = next;
@@ -302,10 +307,9 @@ public final class LiveBranch {
 
     /** Runs the action and ends a read. */
     void endRead(Runnable action) {
-        this.<@Nullable Void>withLock(() -> {
+        runWithLock(() -> {
             lock.readEnded();
             action.run();
-            return null;
         });
     }
 
@@ -332,7 +336,7 @@ public final class LiveBranch {
     /**
      * Processes a message.
      *
-     * @return a future for the role's reply, which is empty if the message gets none; or null if this branch has been
+     * @return a future for the reply, which is empty if the message gets none; or null if this branch has been
      *     dropped
      */
     @Nullable
@@ -344,8 +348,8 @@ public final class LiveBranch {
             PendingOperation before = state.operation();
             BranchAction response = perform(new BranchEvent.MessageReceived(message));
             PendingOperation now = state.operation();
-            boolean waitsForUnit = now != null && now.awaitsUnit() && !now.equals(before);
-            if (!waitsForUnit) {
+            boolean messageWaitsForUnit = now != null && now.awaitsUnit() && !now.equals(before);
+            if (!messageWaitsForUnit) {
                 return CompletableFuture.completedFuture(replyIn(response));
             }
             if (pendingReply != null) {
@@ -382,16 +386,24 @@ public final class LiveBranch {
 
     /** Processes an event that needs no reply. */
     void dispatch(BranchEvent event) {
-        this.<@Nullable BranchAction>withLock(() -> dropped ? null : perform(event));
+        runWithLock(() -> {
+            if (!dropped) {
+                perform(event);
+            }
+        });
     }
 
     /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */
     void foundPrepared() {
-        boolean known = state.isInDoubt();
-        // Under the lock, because the event depends on the result of a prepare that may still be running.
-        this.<@Nullable BranchAction>withLock(() -> dropped ? null : perform(resource.foundPrepared()));
-        if (!known) {
-            inDoubt().ifPresent(BranchTimers::makeLookupDue);
+        boolean wasInDoubt = isInDoubt();
+        // The event is created under the lock, because it depends on the result of a prepare that may still be running.
+        runWithLock(() -> {
+            if (!dropped) {
+                perform(resource.foundPrepared());
+            }
+        });
+        if (!wasInDoubt && isInDoubt()) {
+            timers.makeLookupDue();
         }
     }
 
@@ -403,7 +415,7 @@ public final class LiveBranch {
     /**
      * Processes an event to completion, feeding the result of each action back as the next event.
      *
-     * @return the role's reply to the source of the event, or null if there is none
+     * @return the state machine's response to the source of the event, or null if there is none
      */
     private @Nullable BranchAction perform(BranchEvent first) {
         ParticipantBranch before = state;
@@ -447,6 +459,7 @@ public final class LiveBranch {
             resource.preventReuse(); // That thread may still fetch the rows of an open result.
         }
         Supplier<BranchEvent> operation = () -> operations.execute(action, isolation, timers.deadline());
+        // An interrupt may prevent new work, but must not break off a prepare, commit or rollback.
         return action instanceof BranchAction.BeginWork ? operation.get() : Interrupts.postponed(operation);
     }
 
@@ -470,14 +483,11 @@ public final class LiveBranch {
 
     /** Sends inquiries to peers. Their replies arrive later as events. */
     private void inquire(BranchAction.QueryPeers inquiry) {
+        long term = inquiry.term();
         for (Member peer : inquiry.peers()) {
-            collaborators
-                    .peers()
-                    .inquire(
-                            peer,
-                            new Message.Inquire(
-                                    transaction, peer.participant(), inquiry.term(), false, state.participant()),
-                            reported -> dispatch(new BranchEvent.PeerReplied(inquiry.term(), reported)));
+            Message.Inquire message =
+                    new Message.Inquire(transaction, peer.participant(), term, /* fence= */ false, state.participant());
+            collaborators.peers().inquire(peer, message, reply -> dispatch(new BranchEvent.PeerReplied(term, reply)));
         }
     }
 }

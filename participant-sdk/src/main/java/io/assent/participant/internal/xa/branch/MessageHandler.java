@@ -1,6 +1,7 @@
 package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
@@ -24,7 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes incoming messages, each on its own virtual thread.
+ * Passes the messages of coordinators and peers to their branches, each on its own virtual thread.
+ *
+ * <p>A request has a batch of messages. Its response contains the replies that are ready shortly after the first one, so
+ * that a slow branch does not delay the others. The sender retries the remaining messages.
  *
  * <p>Concurrency is limited according to the number of available connections. A duplicate of a message that is still
  * being processed shares its result.
@@ -69,7 +73,10 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         this.permits = new Semaphore(branches.maxConcurrency());
     }
 
-    /** Returns the deduplication key: the identity of a message (rule P5) and the other fields that affect its reply. */
+    /**
+     * Returns a key that is equal for duplicates of a message. Of a PREPARE, it keeps only the fields that affect the reply,
+     * because the deadline can differ between retries.
+     */
     private static Message keyOf(Message message) {
         return message instanceof Message.Prepare p
                 ? new Message.Prepare(p.transaction(), p.branch(), p.term(), List.of(), 0, p.token(), p.calls())
@@ -92,10 +99,12 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         List<ReplyBatch.Problem> problems = new ArrayList<>();
         for (int i = 0; i < messages.size(); i++) {
             Message message = messages.get(i);
-            results.get(i)
-                    .getNow(Optional.empty())
-                    .map(ReplyForm::of)
-                    .ifPresentOrElse(replies::add, () -> problemOf(message).ifPresent(problems::add));
+            Optional<Reply> reply = results.get(i).getNow(Optional.empty());
+            if (reply.isPresent()) {
+                replies.add(ReplyForm.of(reply.get()));
+            } else {
+                problemOf(message).ifPresent(problems::add);
+            }
         }
         return new ReplyBatch(replies, problems.isEmpty() ? null : problems);
     }
@@ -123,10 +132,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         permits.acquireUninterruptibly();
         CompletableFuture<Optional<Reply>> pendingReply = CompletableFuture.completedFuture(Optional.empty());
         try {
-            if (message instanceof Message.Commit
-                    && branches.find(message.transaction())
-                            .filter(branch -> branch.endedUnits().any())
-                            .isEmpty()) {
+            if (message instanceof Message.Commit && !hasWorkedHere(message.transaction())) {
                 commitGate.beforeForeignCommit();
             }
             if (registerIncarnationIfNeeded(message)) {
@@ -146,7 +152,17 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         });
     }
 
-    /** COMMIT never waits for a unit of work, so the gate runs on the message's own thread and may block. */
+    /** Returns false if the branch's work may have been done by another instance, or before a restart. */
+    private boolean hasWorkedHere(TransactionId transaction) {
+        return branches.find(transaction)
+                .filter(branch -> branch.endedUnits().hasEndedUnit())
+                .isPresent();
+    }
+
+    /**
+     * Lets the {@link CommitGate} delay or withhold the acknowledgement of a COMMIT. The gate may block, because COMMIT
+     * never waits for a unit of work, so that this method runs on the message's own thread.
+     */
     private Optional<Reply> passGate(Message message, Reply reply) {
         if (!(message instanceof Message.Commit) || !(reply instanceof Reply.Acknowledged acknowledgement)) {
             return Optional.of(reply);
@@ -159,21 +175,24 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
     }
 
-    /**
-     * Sends a YES vote directly to the acceptors where that is allowed.
-     *
-     * <p>Acceptors may receive only YES, which implies that the branch is durably prepared (Q5). They must register the
-     * members named by the leader of the birth term, because no one else proposes at ballot 0 (Q8).
-     */
+    /** Under Paxos Commit, also sends a YES vote directly to the acceptors, and says so in the reply. */
     private Reply withDirectVote(Message message, Reply reply) {
-        boolean direct = reply instanceof Reply.Voted voted
-                && voted.vote() == Vote.YES
-                && message instanceof Message.Prepare prepare
-                && prepare.protocol().asksAcceptors()
+        // Only YES, because the acceptors take a direct vote as proof that the branch is durably prepared (rule Q5).
+        boolean votesYes = reply instanceof Reply.Voted voted && voted.vote() == Vote.YES;
+        if (votesYes && message instanceof Message.Prepare prepare && allowsDirectVote(prepare) && cast(prepare)) {
+            return new Reply.Voted(reply.transaction(), reply.branch(), Vote.YES, null, /* direct= */ true);
+        }
+        return reply;
+    }
+
+    /**
+     * A direct vote carries the PREPARE's list of members as a proposal in ballot 0. Paxos allows one proposal for each
+     * ballot, so only the leader of the term in which the transaction began may use that ballot (rule Q8).
+     */
+    private static boolean allowsDirectVote(Message.Prepare prepare) {
+        return prepare.protocol().asksAcceptors()
                 && prepare.term() == prepare.transaction().birthTerm()
-                && !prepare.acceptors().isEmpty()
-                && cast(prepare);
-        return direct ? new Reply.Voted(reply.transaction(), reply.branch(), Vote.YES, null, true) : reply;
+                && !prepare.acceptors().isEmpty();
     }
 
     private boolean cast(Message.Prepare prepare) {
@@ -188,6 +207,10 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
     }
 
+    /**
+     * Returns whether the message may be processed. Before a branch prepares, the origin of its transaction must be stored,
+     * or recovery could take the branch for another cluster's and never complete it.
+     */
     private boolean registerIncarnationIfNeeded(Message message) {
         boolean mayPrepareOrCommit = message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
         return !mayPrepareOrCommit || incarnations.register(message.transaction());

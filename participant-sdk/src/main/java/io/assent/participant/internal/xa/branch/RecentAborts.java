@@ -28,7 +28,7 @@ final class RecentAborts {
     private final Map<TransactionId, Entry> entries = new LinkedHashMap<>();
 
     private static final class Entry {
-        private final Set<String> logged = new HashSet<>();
+        private final Set<String> loggedReasons = new HashSet<>();
         private @Nullable String reason;
     }
 
@@ -49,18 +49,15 @@ final class RecentAborts {
         if (reason == null && replyReason == null) {
             return;
         }
-        boolean first;
+        boolean shouldLog;
         synchronized (this) {
-            Entry entry = entries.computeIfAbsent(branch.transaction(), t -> new Entry());
-            if (entries.size() > MAX_ENTRIES) {
-                entries.remove(entries.keySet().iterator().next());
-            }
+            Entry entry = entryOf(branch.transaction());
             if (reason != null) {
                 entry.reason = reason;
             }
-            first = replyReason != null && entry.logged.add(replyReason);
+            shouldLog = replyReason != null && entry.loggedReasons.add(replyReason);
         }
-        if (first) {
+        if (shouldLog) {
             LOG.info(
                     "A branch will not commit: transaction={} participant={} reason={}",
                     branch.transaction(),
@@ -69,17 +66,28 @@ final class RecentAborts {
         }
     }
 
-    /** Returns the reason for a NO or ABORTED reply, or null for any other reply. */
-    private static @Nullable String reasonInReply(@Nullable BranchAction response, String reason) {
-        if (response instanceof BranchAction.ReportVote own && own.vote() == Vote.NO) {
-            return reason;
+    /** Returns the transaction's entry. A new one replaces the oldest if there are too many. */
+    private Entry entryOf(TransactionId transaction) {
+        Entry entry = entries.computeIfAbsent(transaction, t -> new Entry());
+        if (entries.size() > MAX_ENTRIES) {
+            entries.remove(entries.keySet().iterator().next());
         }
-        Reply reply = response instanceof BranchAction.Reply action ? action.reply() : null;
-        if (reply instanceof Reply.Voted voted && voted.vote() == Vote.NO) {
-            return Objects.requireNonNullElse(voted.reason(), reason);
-        }
-        return reply instanceof Reply.OutcomeReported reported && reported.outcome() == Outcome.ABORTED
-                ? Objects.requireNonNullElse(reported.reason(), reason)
-                : null;
+        return entry;
+    }
+
+    /**
+     * Returns the reason for a NO or ABORTED reply, or null for any other reply.
+     *
+     * @param fallback the reason to return if the reply states none
+     */
+    private static @Nullable String reasonInReply(@Nullable BranchAction response, String fallback) {
+        return switch (response) {
+            case BranchAction.ReportVote early when early.vote() == Vote.NO -> fallback;
+            case BranchAction.Reply(Reply.Voted voted) when voted.vote() == Vote.NO ->
+                Objects.requireNonNullElse(voted.reason(), fallback);
+            case BranchAction.Reply(Reply.OutcomeReported reported) when reported.outcome() == Outcome.ABORTED ->
+                Objects.requireNonNullElse(reported.reason(), fallback);
+            case null, default -> null;
+        };
     }
 }

@@ -17,23 +17,31 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Executes the actions of the participant's protocol role on a resource, and reports each result as an event.
+ * Executes the actions of one branch's state machine on the resource, and returns each result to {@link LiveBranch} as
+ * the next event.
  *
- * <p>The prepare, commit and rollback are observed as children of the first call that worked in the branch, because
- * coordinators do not propagate traces. After a restart that call is unknown, and nothing is observed.
+ * <p>The prepare, commit and rollback are traced as Micrometer observations. Their parent is the first call that
+ * worked in the branch, because coordinators do not propagate traces. After a restart that call is unknown, and nothing
+ * is observed.
  */
 final class ResourceOperations {
 
     /** The pause between two reads of a branch's stored state whose results must agree. */
     private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
 
-    final ResourceBranch resource;
+    private final ResourceBranch resource;
     private final String participant;
     private final TransactionId transaction;
     private final @Nullable ObservationRegistry observations;
     private final Supplier<String> tokens;
     private @Nullable Observation firstCall;
 
+    /**
+     * Creates the operations of one branch.
+     *
+     * @param observations the registry for traces, or null if there is none
+     * @param tokens supplies a new {@linkplain BranchTokens token} for a branch that has been opened
+     */
     ResourceOperations(
             ResourceBranch resource,
             String participant,
@@ -47,16 +55,14 @@ final class ResourceOperations {
         this.tokens = tokens;
     }
 
+    ResourceBranch resource() {
+        return resource;
+    }
+
     BranchEvent execute(BranchAction.Reporting action, Isolation isolation, Deadline deadline) {
         return switch (action) {
-            case BranchAction.BeginWork work -> {
-                if (firstCall == null && observations != null) {
-                    firstCall = observations.getCurrentObservation();
-                }
-                yield resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
-                        .<BranchEvent>map(BranchEvent.WorkNotBegun::new)
-                        .orElseGet(() -> new BranchEvent.WorkBegan(tokens.get(), 0));
-            }
+            case BranchAction.BeginWork work ->
+                begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline));
             case BranchAction.EndAndPrepare p -> prepare();
             case BranchAction.CommitPrepared c -> new BranchEvent.CommitEnded(commit(resource::commitPrepared));
             case BranchAction.CommitOnePhase c -> commitOnePhase();
@@ -64,14 +70,22 @@ final class ResourceOperations {
             case BranchAction.RollBack r -> rollBack(resource::rollBack);
             case BranchAction.WriteTombstone t -> new BranchEvent.TombstoneEnded(resource.writeTombstone());
             case BranchAction.WriteKnown known -> new BranchEvent.KnownWritten(resource.writeKnown(known.members()));
-            case BranchAction.ReadFacts read -> {
-                if (!read.again()) {
-                    yield resource.readFacts();
-                }
-                LockSupport.parkNanos(READ_RETRY_DELAY.toNanos());
-                yield resource.readFactsAgain();
-            }
+            case BranchAction.ReadFacts read -> read.again() ? readFactsAfterPause() : resource.readFacts();
         };
+    }
+
+    private BranchEvent begin(ResourceBranch.Opening opening) {
+        if (firstCall == null && observations != null) {
+            firstCall = observations.getCurrentObservation();
+        }
+        return resource.begin(opening)
+                .<BranchEvent>map(BranchEvent.WorkNotBegun::new)
+                .orElseGet(() -> new BranchEvent.WorkBegan(tokens.get(), /* calls= */ 0));
+    }
+
+    private BranchEvent readFactsAfterPause() {
+        LockSupport.parkNanos(READ_RETRY_DELAY.toNanos());
+        return resource.readFactsAgain();
     }
 
     private BranchEvent commitOnePhase() {
@@ -100,7 +114,7 @@ final class ResourceOperations {
         return observe("rollback", work, ended -> "done");
     }
 
-    private <T> T observe(String step, Supplier<T> work, Function<T, String> result) {
+    private <T> T observe(String step, Supplier<T> work, Function<T, String> resultTag) {
         if (firstCall == null || observations == null) {
             return work.get();
         }
@@ -112,7 +126,7 @@ final class ResourceOperations {
                 .highCardinalityKeyValue("assent.transaction.id", transaction.toString());
         return observation.observe(() -> {
             T done = work.get();
-            observation.lowCardinalityKeyValue("result", result.apply(done));
+            observation.lowCardinalityKeyValue("result", resultTag.apply(done));
             return done;
         });
     }

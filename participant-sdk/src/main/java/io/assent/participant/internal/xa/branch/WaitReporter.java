@@ -18,8 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports a participant's waits to the coordinators, and cancels those that they select as victims (rule P13).
- * Nothing is sent while no branch waits or blocks another instance.
+ * Helps the coordinators to end deadlocks between services, which no single database can see.
+ *
+ * <p>It reports which of this instance's branches wait, and for whom. If the reports of all services form a cycle, the
+ * response names a <i>victim</i>, whose wait this class cancels (rule P13). Nothing is sent while no branch waits or
+ * blocks another instance.
  */
 public final class WaitReporter extends PeriodicReporter {
 
@@ -37,9 +40,11 @@ public final class WaitReporter extends PeriodicReporter {
     private final String participant;
     private final WaitSource source;
     private final CoordinatorClient coordinators;
-    private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
     private final Throttle warnings = new Throttle(Duration.ofMinutes(10));
-    private volatile boolean hasOpenReport;
+    private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
+
+    /** Each report replaces the previous one, so an empty report follows the last wait to withdraw it. */
+    private volatile boolean lastReportHadWaits;
 
     public WaitReporter(String participant, WaitSource source, CoordinatorClient coordinators) {
         super("assent-waits-" + participant);
@@ -62,10 +67,26 @@ public final class WaitReporter extends PeriodicReporter {
 
     private void send() {
         List<WaitSource.Observation> observed = source.observe();
-        if (observed.isEmpty() && !hasOpenReport) {
+        if (observed.isEmpty() && !lastReportHadWaits) {
             return;
         }
-        hasOpenReport = !observed.isEmpty();
+        lastReportHadWaits = !observed.isEmpty();
+        WaitReport report = new WaitReport(participant, instance, entriesThatFit(observed));
+        VictimsView response = coordinators.reportWaits(report, Deadline.in(REQUEST_TIMEOUT));
+        for (VictimsView.Victim victim : response.victims()) {
+            cancelWaits(victim, observed);
+        }
+    }
+
+    private void cancelWaits(VictimsView.Victim victim, List<WaitSource.Observation> observed) {
+        AbortReason reason = AbortReason.ofBranch(
+                AbortReason.Code.DEADLOCK, participant, "Deadlock between services: " + victim.cycle());
+        observed.stream()
+                .filter(each -> each.branch().transaction().toString().equals(victim.transaction()))
+                .forEach(each -> each.cancel().accept(reason));
+    }
+
+    private static List<WaitReport.@Nullable Entry> entriesThatFit(List<WaitSource.Observation> observed) {
         List<WaitReport.@Nullable Entry> entries = new ArrayList<>();
         int size = 0;
         for (WaitSource.Observation each : observed) {
@@ -74,15 +95,7 @@ public final class WaitReporter extends PeriodicReporter {
                 entries.add(toEntry(each.branch()));
             }
         }
-        VictimsView response =
-                coordinators.reportWaits(new WaitReport(participant, instance, entries), Deadline.in(REQUEST_TIMEOUT));
-        for (VictimsView.Victim victim : response.victims()) {
-            AbortReason reason = AbortReason.ofBranch(
-                    AbortReason.Code.DEADLOCK, participant, "Deadlock between services: " + victim.cycle());
-            observed.stream()
-                    .filter(each -> each.branch().transaction().toString().equals(victim.transaction()))
-                    .forEach(each -> each.cancel().accept(reason));
-        }
+        return entries;
     }
 
     private static WaitReport.Entry toEntry(ObservedWait branch) {

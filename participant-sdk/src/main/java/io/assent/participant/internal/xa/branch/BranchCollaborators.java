@@ -1,0 +1,16 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.protocol.participant.ReadOnlyVotes;
+import java.util.function.Consumer;
+
+/**
+ * The collaborators that all branches of a participant share.
+ *
+ * @param onDropped called once for each branch, when it no longer holds anything that would be lost
+ */
+record BranchCollaborators(
+        NoticeCounters notices,
+        RecentAborts recentAborts,
+        ReadOnlyVotes readOnlyVotes,
+        PeerInquirer peers,
+        Consumer<LiveBranch> onDropped) {}
