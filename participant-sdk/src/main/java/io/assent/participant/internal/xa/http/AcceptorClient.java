@@ -33,11 +33,12 @@ import org.slf4j.event.Level;
 import tools.jackson.core.JacksonException;
 
 /**
- * Sends votes directly to the acceptors that a PREPARE names.
+ * Under Paxos Commit, sends a branch's YES vote directly to the <i>acceptors</i>, which are the coordinators' stores for
+ * votes. That saves the hop through the leader.
  *
- * <p>A vote goes to the first F+1 acceptors, and to the rest as soon as one of those does not accept it. Votes queued
- * for the same acceptor share a request. Nothing is retried, because the leader relays any vote that the acceptors do
- * not report. This class is thread-safe.
+ * <p>A vote goes to a majority of the acceptors that the PREPARE names, in its order. It goes to the rest as soon as one of
+ * those does not accept it. Votes queued for the same acceptor share a request. Nothing is retried, because the leader
+ * relays any vote that the acceptors do not report. This class is thread-safe.
  */
 public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
@@ -66,7 +67,12 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private int pendingVotes;
     private boolean closed;
 
-    /** Creates a client with its own connections. After the timeout, a vote goes to the remaining acceptors. */
+    /**
+     * Creates a client with its own connections.
+     *
+     * @param coordinators supplies the base URLs of the known coordinators
+     * @param timeout how long to wait for an acceptor before a vote goes to the remaining ones
+     */
     public AcceptorClient(
             ClientSecurity security, Recipients recipients, Supplier<List<URI>> coordinators, Duration timeout) {
         this(security, new AcceptorAccess(recipients, coordinators), new JsonPoster(security.tls(), timeout, timeout));
@@ -93,7 +99,9 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private static final class PendingVote {
 
         private final VotesForm.Item form;
-        private final int size;
+
+        /** The approximate size of the members in JSON, which make up most of a vote. */
+        private final int bytes;
 
         /** The fallback acceptors, which receive the vote only if another one does not accept it. */
         private List<Target> fallbacks;
@@ -104,12 +112,12 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         PendingVote(VotesForm.Item form, List<Target> fallbacks) {
             this.form = form;
             this.fallbacks = fallbacks;
-            this.size = Objects.requireNonNullElse(form.participants(), List.<ParticipantAddress>of()).stream()
-                    .mapToInt(PendingVote::size)
+            this.bytes = Objects.requireNonNullElse(form.participants(), List.<ParticipantAddress>of()).stream()
+                    .mapToInt(PendingVote::bytesOf)
                     .sum();
         }
 
-        private static int size(ParticipantAddress address) {
+        private static int bytesOf(ParticipantAddress address) {
             return String.valueOf(address.participant()).length()
                     + String.valueOf(address.endpoint()).length()
                     + "{'participant':'','endpoint':''},".length();
@@ -130,28 +138,31 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     /** The votes for one acceptor. The queue exists only while votes are waiting or in flight. */
     private static final class VoteQueue {
         private final Deque<PendingVote> waiting = new ArrayDeque<>();
-        private int requests;
+
+        /** The number of threads that send this queue's votes, each in one request at a time. */
+        private int senders;
     }
 
     @Override
     public boolean cast(Message.Prepare prepare) {
         List<Target> targets = targets(prepare.acceptors());
-        int needed = prepare.acceptors().size() / 2 + 1;
-        if (targets.size() < needed || !canBeRegistered(prepare)) {
+        int majority = prepare.acceptors().size() / 2 + 1;
+        if (targets.size() < majority || !hasUsableMembers(prepare)) {
             return false;
         }
-        PendingVote vote = new PendingVote(form(prepare), targets.subList(needed, targets.size()));
+        PendingVote vote = new PendingVote(form(prepare), targets.subList(majority, targets.size()));
         synchronized (this) {
             if (closed || pendingVotes >= MAX_PENDING_VOTES) {
                 return false;
             }
             pendingVotes++;
-            targets.subList(0, needed).forEach(target -> enqueue(vote, target));
+            targets.subList(0, majority).forEach(target -> enqueue(vote, target));
             return true;
         }
     }
 
-    private static boolean canBeRegistered(Message.Prepare prepare) {
+    /** A vote carries the list of members, which must include this branch and have an endpoint for each member. */
+    private static boolean hasUsableMembers(Message.Prepare prepare) {
         return prepare.members().stream().map(Member::participant).anyMatch(prepare.branch()::equals)
                 && prepare.members().stream().map(Member::endpoint).noneMatch(String::isEmpty);
     }
@@ -164,7 +175,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         return targets;
     }
 
-    /** Passes J to the acceptors exactly as the leader sent it, since it is the leader's proposal for the registrar. */
+    /** Copies the members exactly as the leader sent them, because its proof covers only that list (rule Q11). */
     private static VotesForm.Item form(Message.Prepare prepare) {
         return new VotesForm.Item(
                 prepare.transaction().toString(),
@@ -182,18 +193,18 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         vote.pendingResponses++;
         VoteQueue queue = queues.computeIfAbsent(target.acceptor(), unused -> new VoteQueue());
         queue.waiting.add(vote);
-        if (queue.requests < MAX_CONCURRENT_REQUESTS) {
-            queue.requests++;
+        if (queue.senders < MAX_CONCURRENT_REQUESTS) {
+            queue.senders++;
             threads.execute(() -> drain(target, queue));
         }
     }
 
     private void drain(Target target, VoteQueue queue) {
-        for (List<PendingVote> batch = nextBatch(target, queue); !batch.isEmpty(); batch = nextBatch(target, queue)) {
-            onResponse(
-                    queue,
-                    batch,
-                    send(target, batch.stream().map(vote -> vote.form).toList()));
+        List<PendingVote> batch = nextBatch(target, queue);
+        while (!batch.isEmpty()) {
+            List<VotesForm.Item> votes = batch.stream().map(vote -> vote.form).toList();
+            onResponse(queue, batch, send(target, votes));
+            batch = nextBatch(target, queue);
         }
     }
 
@@ -218,19 +229,18 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         }
     }
 
-    /** Takes the votes for the next request. If none is queued, releases this thread's request slot. */
+    /** Takes the votes for the next request. If none is queued, this thread stops being a sender. */
     private synchronized List<PendingVote> nextBatch(Target target, VoteQueue queue) {
         List<PendingVote> batch = new ArrayList<>();
         int bytes = 0;
-        for (PendingVote vote = queue.waiting.peek();
-                vote != null
-                        && batch.size() < MAX_VOTES_PER_REQUEST
-                        && (batch.isEmpty() || bytes + vote.size <= MAX_BYTES_PER_REQUEST);
-                vote = queue.waiting.peek()) {
-            bytes += vote.size;
+        while (!queue.waiting.isEmpty() && batch.size() < MAX_VOTES_PER_REQUEST) {
+            bytes += queue.waiting.element().bytes;
+            if (bytes > MAX_BYTES_PER_REQUEST && !batch.isEmpty()) {
+                break;
+            }
             batch.add(queue.waiting.remove());
         }
-        if (batch.isEmpty() && --queue.requests == 0) {
+        if (batch.isEmpty() && --queue.senders == 0) {
             queues.remove(target.acceptor(), queue);
         }
         return batch;

@@ -13,6 +13,7 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,13 +69,13 @@ public final class BranchEndpoint extends HttpServlet {
             return;
         }
         try {
-            process(request, response, sender == EndpointAccess.Sender.COORDINATOR);
+            process(request, response, sender);
         } finally {
             permits.release();
         }
     }
 
-    private void process(HttpServletRequest request, HttpServletResponse response, boolean coordinator)
+    private void process(HttpServletRequest request, HttpServletResponse response, EndpointAccess.Sender sender)
             throws IOException {
         byte[] body = request.getInputStream().readNBytes(MAX_BYTES + 1);
         if (body.length > MAX_BYTES) {
@@ -90,10 +91,7 @@ public final class BranchEndpoint extends HttpServlet {
             reject(request, response, ProblemType.TOO_LARGE, "The request exceeds " + MAX_MESSAGES + " messages.");
             return;
         }
-        boolean movesHorizons = batch.horizons() != null && !batch.horizons().isEmpty();
-        if ((movesHorizons && !coordinator)
-                || !batch.messages().stream()
-                        .allMatch(form -> form.from() == null ? coordinator : isAllowedInquiry(form))) {
+        if (!maySend(sender, batch.messages(), batch.horizons())) {
             reject(
                     request,
                     response,
@@ -108,7 +106,23 @@ public final class BranchEndpoint extends HttpServlet {
         response.getOutputStream().write(replies);
     }
 
-    /** Returns whether a peer's message is allowed. Checked first, as an inquiry may write a tombstone (rule T1). */
+    /**
+     * Returns whether the sender may send all parts of a request. A message with the field {@code from} is a peer's. Only
+     * a coordinator may send other messages, or horizons, which lead to the deletion of records.
+     */
+    private boolean maySend(EndpointAccess.Sender sender, List<MessageForm> forms, @Nullable List<String> horizons) {
+        boolean coordinator = sender == EndpointAccess.Sender.COORDINATOR;
+        boolean hasHorizons = horizons != null && !horizons.isEmpty();
+        if (hasHorizons && !coordinator) {
+            return false;
+        }
+        return forms.stream().allMatch(form -> form.from() == null ? coordinator : isAllowedInquiry(form));
+    }
+
+    /**
+     * Returns whether a peer's message is allowed. Its inquiry aborts a branch that has not voted, so it is accepted only
+     * under three-phase commit, which needs it (rule T1).
+     */
     private boolean isAllowedInquiry(MessageForm form) {
         return access.peers()
                 && form.toMessage(0).orElse(null) instanceof Message.Inquire inquiry

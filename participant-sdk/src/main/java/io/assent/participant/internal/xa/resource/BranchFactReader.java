@@ -13,7 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessResourceFailureException;
 
-/** Reads the stored state of one branch, and reports no fact that a synchronous standby may lack (rule P14). */
+/**
+ * Reads from the database whether one branch is prepared, committed or aborted.
+ *
+ * <p>A primary can show a write that its synchronous standby has not received. A vote or a reply that relied on that write
+ * would be false after a failover. Unless the database has confirmed the write to this instance, this class therefore
+ * waits for the standby before it reports what it has read (rule P14).
+ */
 final class BranchFactReader {
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchFactReader.class);
@@ -47,7 +53,7 @@ final class BranchFactReader {
         }
     }
 
-    /** Reads the state of a branch that is not listed as prepared. It is unreadable while the branch holds its key. */
+    /** Reads the state of a branch that is not listed as prepared, or UNREADABLE while it still locks its row's key. */
     FactsRead readIfEnded() {
         try {
             if (database.records().hasEnded(transaction)) {
@@ -68,18 +74,20 @@ final class BranchFactReader {
     FactsRead read() {
         try {
             boolean prepared = database.isPrepared(transaction);
-            Optional<List<Member>> known =
+            Optional<List<Member>> preCommitRecord =
                     transaction.protocol().preCommits() ? database.records().known(transaction) : Optional.empty();
             if (prepared) {
-                awaitReplicationIf(prepareUnconfirmed || known.isPresent());
-                return storedState(known.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, known);
+                // A prepare of another process needs no wait. Only the instance that has prepared a branch votes YES for
+                // it, and a Node.js or Python client reports its call only after a confirmed prepare.
+                awaitReplicationIf(prepareUnconfirmed || preCommitRecord.isPresent());
+                return storedState(preCommitRecord.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, preCommitRecord);
             }
             Optional<RecordedOutcome> row = database.records().row(transaction);
             if (row.isPresent()) {
                 awaitReplicationIf(!commitAcknowledged);
-                return storedState(row.get() == RecordedOutcome.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, known);
+                return storedState(row.get() == RecordedOutcome.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, preCommitRecord);
             }
-            // Last, because the horizon is stored before the rows below it are deleted.
+            // The row may have been deleted as expired. Its horizon is stored before that, so it must be read last.
             return storedState(
                     database.records().isForgotten(transaction) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
         } catch (SQLException | RuntimeException e) {
@@ -89,10 +97,7 @@ final class BranchFactReader {
         }
     }
 
-    /**
-     * Applies rule P14. Only the instance that has prepared a branch votes YES for it, and a client reports its call
-     * only after a confirmed prepare. Any other listed branch therefore needs no wait.
-     */
+    /** The wait covers all earlier writes, and so confirms the prepare too. */
     private void awaitReplicationIf(boolean unconfirmed) throws SQLException {
         if (unconfirmed) {
             database.records().awaitReplication(transaction);
@@ -100,7 +105,7 @@ final class BranchFactReader {
         }
     }
 
-    private static FactsRead storedState(Facts state, Optional<List<Member>> known) {
-        return new FactsRead(state, null, null, known.orElse(List.of()));
+    private static FactsRead storedState(Facts state, Optional<List<Member>> preCommitRecord) {
+        return new FactsRead(state, null, null, preCommitRecord.orElse(List.of()));
     }
 }

@@ -27,11 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Observes the waits of one database's branches for rows, files and connections.
+ * Finds out which of one database's branches wait for rows, files or connections, and for whom. The coordinators use
+ * this to detect deadlocks between services.
  *
- * <p>A branch is reported as waiting for the holders at the head of its queue. The sessions in between wait for the
- * same holders, so aborting one of them would not end a deadlock. A cycle inside the database has no head, and is left
- * to the database.
+ * <p>Waits form chains: if A waits for B, and B for C, then C is the <i>head</i>, which does not wait in this database.
+ * Both A and B are reported as waiting for C, because aborting B would leave A waiting for C and end no deadlock. A
+ * cycle inside the database has no head, and is left to the database.
  */
 public final class DatabaseWaits implements WaitSource {
 
@@ -65,10 +66,10 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /**
-     * The holders for which a branch waits.
+     * The heads for which a branch waits.
      *
-     * @param transactions those whose transaction this instance knows
-     * @param sessions the database sessions of the others
+     * @param transactions the heads whose transaction this instance knows
+     * @param sessions the database sessions of the other heads
      */
     private record Blockers(List<TransactionId> transactions, List<String> sessions) {
 
@@ -93,24 +94,24 @@ public final class DatabaseWaits implements WaitSource {
         if (open.stream().noneMatch(sample -> isSlow(sample.permit()))) {
             return List.of();
         }
-        Map<String, List<BlockedSession>> byWaiter = readLocks();
+        Map<String, List<BlockedSession>> waitsBySession = readLocks();
         // A connection may have passed to another branch during the query.
         Set<BranchPermit> stillOpen = Set.copyOf(admission.granted());
         List<Sample> remaining = open.stream()
                 .filter(sample -> stillOpen.contains(sample.permit()))
                 .toList();
-        List<Observation> observed = new ArrayList<>(lockWaits(remaining, byWaiter));
+        List<Observation> observed = new ArrayList<>(lockWaits(remaining, waitsBySession));
         observed.addAll(connectionWaits(admission, stillOpen));
         return observed;
     }
 
     /** Reports the branches that wait for a lock, and those that block a session outside this instance's branches. */
-    private List<Observation> lockWaits(List<Sample> open, Map<String, List<BlockedSession>> byWaiter) {
+    private List<Observation> lockWaits(List<Sample> open, Map<String, List<BlockedSession>> waitsBySession) {
         Map<String, TransactionId> ownSessions = transactionsBySession(open);
-        Set<String> blockingOthers = blockersOfOtherSessions(ownSessions.keySet(), byWaiter);
+        Set<String> blockingOthers = blockersOfOtherSessions(ownSessions.keySet(), waitsBySession);
         List<Observation> observed = new ArrayList<>();
         for (Sample sample : open) {
-            Blockers blockers = blockersOf(sample, ownSessions, byWaiter);
+            Blockers blockers = blockersOf(sample, ownSessions, waitsBySession);
             if (!blockers.isEmpty()) {
                 observed.add(observation(sample, ObservedWait.Resource.LOCK, blockers));
             } else if (blockingOthers.contains(sample.permit().session())) {
@@ -133,15 +134,15 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     private static Set<String> blockersOfOtherSessions(
-            Set<String> ownSessions, Map<String, List<BlockedSession>> byWaiter) {
-        List<String> others = byWaiter.keySet().stream()
+            Set<String> ownSessions, Map<String, List<BlockedSession>> waitsBySession) {
+        List<String> others = waitsBySession.keySet().stream()
                 .filter(session -> !ownSessions.contains(session))
                 .toList();
-        return heads(others, byWaiter).stream().map(BlockedSession::blocker).collect(Collectors.toSet());
+        return heads(others, waitsBySession).stream().map(BlockedSession::blocker).collect(Collectors.toSet());
     }
 
     private static Blockers blockersOf(
-            Sample sample, Map<String, TransactionId> ownSessions, Map<String, List<BlockedSession>> byWaiter) {
+            Sample sample, Map<String, TransactionId> ownSessions, Map<String, List<BlockedSession>> waitsBySession) {
         String session = sample.permit().session();
         BranchPermit.Activity activity = sample.activity();
         if (activity == null || !sample.isCurrent()) {
@@ -153,10 +154,10 @@ public final class DatabaseWaits implements WaitSource {
         if (outsideDatabase != null) {
             transactions.add(outsideDatabase);
         }
-        for (BlockedSession head : heads(session == null ? List.of() : List.of(session), byWaiter)) {
-            TransactionId holder = head.prepared() != null ? head.prepared() : ownSessions.get(head.blocker());
-            if (holder != null) {
-                transactions.add(holder);
+        for (BlockedSession head : heads(session == null ? List.of() : List.of(session), waitsBySession)) {
+            TransactionId blocker = head.prepared() != null ? head.prepared() : ownSessions.get(head.blocker());
+            if (blocker != null) {
+                transactions.add(blocker);
             } else {
                 sessions.add(head.blocker());
             }
@@ -164,13 +165,16 @@ public final class DatabaseWaits implements WaitSource {
         return new Blockers(transactions, sessions);
     }
 
-    /** Reports the branches that wait for a connection. Any holder can end such a wait, so all of them must be slow. */
-    private List<Observation> connectionWaits(BranchAdmission admission, Set<BranchPermit> holders) {
-        if (!holders.stream().allMatch(DatabaseWaits::isSlow)) {
+    /**
+     * Reports the branches that wait for a connection. Any branch that releases one ends such a wait, so nothing is
+     * reported unless all branches with a connection are slow.
+     */
+    private List<Observation> connectionWaits(BranchAdmission admission, Set<BranchPermit> withConnection) {
+        if (!withConnection.stream().allMatch(DatabaseWaits::isSlow)) {
             return List.of();
         }
         Blockers blockers =
-                new Blockers(holders.stream().map(BranchPermit::transaction).toList(), List.of());
+                new Blockers(withConnection.stream().map(BranchPermit::transaction).toList(), List.of());
         return admission.waitingHolders().stream()
                 .filter(DatabaseWaits::isSlow)
                 .map(waiter -> observation(new Sample(waiter), ObservedWait.Resource.CONNECTION, blockers))
@@ -190,6 +194,7 @@ public final class DatabaseWaits implements WaitSource {
                 reason -> cancel(sample, reason));
     }
 
+    /** Cancels the victim's wait. A statement is cancelled at the server only if its session is certainly the victim's. */
     private void cancel(Sample victim, AbortReason reason) {
         BranchPermit permit = victim.permit();
         permit.cancel(victim.activity(), reason);
@@ -207,6 +212,7 @@ public final class DatabaseWaits implements WaitSource {
         return permit.ageMillis() >= SLOW_MILLIS;
     }
 
+    /** Returns the database's lock waits by waiting session, or none if they cannot be read. */
     private Map<String, List<BlockedSession>> readLocks() {
         if (!nextAttempt.isOver()) {
             return Map.of();
@@ -216,7 +222,7 @@ public final class DatabaseWaits implements WaitSource {
             failing = false;
             return pairs.stream().collect(Collectors.groupingBy(BlockedSession::waiter));
         } catch (SQLException e) {
-            if (failing) {
+            if (failing) { // From the second failure in a row, pause instead of logging.
                 nextAttempt = Deadline.in(PAUSE_AFTER_FAILURE);
             } else {
                 LOG.warn(
@@ -233,13 +239,13 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /** Follows the waits of the sessions to the blockers that do not wait in this database. */
-    public static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> byWaiter) {
+    public static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> waitsBySession) {
         List<BlockedSession> heads = new ArrayList<>();
         Set<String> visited = new HashSet<>(sessions);
         Deque<String> pending = new ArrayDeque<>(sessions);
         while (!pending.isEmpty()) {
-            for (BlockedSession pair : byWaiter.getOrDefault(pending.remove(), List.of())) {
-                if (!byWaiter.containsKey(pair.blocker())) {
+            for (BlockedSession pair : waitsBySession.getOrDefault(pending.remove(), List.of())) {
+                if (!waitsBySession.containsKey(pair.blocker())) {
                     heads.add(pair);
                 } else if (visited.add(pair.blocker())) {
                     pending.add(pair.blocker());

@@ -33,15 +33,15 @@ import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * A {@link ResourceBranch} that is an XA branch.
+ * Performs the database operations of one branch as an XA transaction: begin, prepare, commit and rollback.
  *
- * <p>An instance knows only the {@link State} of its session. The branch's own state is in the database, because it may
- * have been prepared elsewhere or before a restart. Without a session, it is completed on a spare one.
+ * <p>This object knows only the {@linkplain HeldSession session that it holds}. The branch's own state is in the
+ * database, because it may have been prepared elsewhere or before a restart. Without a session, the branch is completed
+ * on a spare one.
  *
- * <pre>
- * DETACHED --begin--&gt; ACTIVE --XA end--&gt; ENDED --release or discard--&gt; DETACHED
- *                       ^------restart------'
- * </pre>
+ * <p>A branch that writes first inserts its <i>branch row</i>. The row's key keeps a second opening of the branch out. If
+ * the row has vanished before the prepare, the database has rolled back work. If it is visible to others, the branch has
+ * committed.
  *
  * <p>If prepared branches outlive their connection, a session that has failed is closed before the stored state is
  * read. It can then have no further effect, and another session can complete the branch.
@@ -50,44 +50,23 @@ final class XaBranch implements ResourceBranch {
 
     private static final Logger LOG = LoggerFactory.getLogger(XaBranch.class);
 
-    private enum State {
-        /** The instance has no session: the branch has not been opened here, or has given its session back. */
-        DETACHED,
-        /** The session's statements belong to the branch. */
-        ACTIVE,
-        /**
-         * XA end has been called, which only H2 allows twice. The session stays until the branch is prepared, or until
-         * it is decided if the engine requires that, and after a failure until {@link #readFacts} or a rollback.
-         */
-        ENDED
-    }
-
     private final BranchXid xid;
     private final XaDatabase database;
-    private final BranchFactReader stored;
+    private final BranchFactReader facts;
     private final IsolationControl.Restart restarter = this::restartAt;
-
-    private State state = State.DETACHED;
-
-    /** Null if and only if the state is {@code DETACHED}. The deadline may clear it while a unit is running. */
-    private volatile @Nullable BorrowedSession borrowed;
-
-    /** Whether the borrowed session has inserted or deferred the branch row (F2). Only read-only work can lack it. */
-    private boolean rowInserted;
-
-    /** Whether the session may return to the pool. Once false, it stays false. */
-    private boolean reusable = true;
+    private final HeldSession heldSession;
 
     /** Why the latest operation has failed. It is only reported by {@link #objection()}, and never affects an operation. */
     private @Nullable String objection;
 
-    /** The deadline of the latest unit of work. */
-    private Deadline until = Deadline.in(Duration.ZERO);
+    /** The deadline of the latest unit of work, which limits how long its statements wait for the database. */
+    private Deadline unitDeadline = Deadline.in(Duration.ZERO);
 
     XaBranch(BranchXid xid, XaDatabase database) {
         this.xid = xid;
         this.database = database;
-        this.stored = new BranchFactReader(xid.transaction(), database);
+        this.heldSession = new HeldSession(xid);
+        this.facts = new BranchFactReader(xid.transaction(), database);
     }
 
     @Override
@@ -96,34 +75,30 @@ final class XaBranch implements ResourceBranch {
         if (openFailure.isPresent()) {
             return openFailure;
         }
-        useSdkTimeout();
+        heldSession.useSdkTimeout();
         Optional<Obstacle> obstacle = insertRow(opening);
-        until = opening.until();
-        if (borrowed != null) {
-            borrowed.session().networkTimeout().allowUntil(until);
+        unitDeadline = opening.until();
+        BorrowedSession held = heldSession.current();
+        if (held != null) {
+            held.session().networkTimeout().allowUntil(unitDeadline);
             if (opening.open()) {
-                borrowed.session().isolationControl().begin(restarter, opening.isolation() != Isolation.DEFAULT);
+                boolean declared = opening.isolation() != Isolation.DEFAULT;
+                held.session().isolationControl().begin(restarter, declared);
             }
         }
         return obstacle;
     }
 
-    private void useSdkTimeout() {
-        BorrowedSession open = borrowed;
-        if (open != null) {
-            open.session().networkTimeout().useSdkTimeout();
-        }
-    }
-
     private Optional<Obstacle> insertRow(Opening opening) {
+        // Read-only work needs no row, provided that the database can tell at the end that it has written nothing.
         boolean needsRow = opening.insertRow() || !database.dialect().knowsUncommittedChanges();
-        if (!needsRow || rowInserted) {
+        if (!needsRow || heldSession.hasBranchRow()) {
             return Optional.empty();
         }
         Optional<Obstacle> obstacle = opening.open()
                 ? database.records().insertInNewBranch(connection(), xid.transaction())
                 : database.records().insertInBranch(connection(), xid.transaction());
-        rowInserted = obstacle.isEmpty();
+        heldSession.setHasBranchRow(obstacle.isEmpty());
         if (obstacle.isPresent() && opening.open()) {
             rollBackLive();
         }
@@ -154,8 +129,7 @@ final class XaBranch implements ResourceBranch {
             }
             opened.session().assignTo(permit);
             opened.session().begin(xid);
-            borrowed = opened;
-            state = State.ACTIVE;
+            heldSession.attach(opened);
             return Optional.empty();
         } catch (SQLException | XAException e) {
             opened.discard();
@@ -170,25 +144,16 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public Connection connection() {
-        BorrowedSession open = borrowed;
-        if (open == null) {
+        BorrowedSession held = heldSession.current();
+        if (held == null) {
             throw new IllegalStateException("The branch of " + xid.transaction() + " is not open");
         }
-        return open.connection();
-    }
-
-    /** Returns the session for a running unit, whose branch the deadline may have ended. */
-    private BorrowedSession requireSession() throws SQLException {
-        BorrowedSession open = borrowed;
-        if (open == null) {
-            throw new SQLException("The transaction has timed out, and its branch has been rolled back");
-        }
-        return open;
+        return held.connection();
     }
 
     @Override
     public void preventReuse() {
-        reusable = false;
+        heldSession.preventReuse();
     }
 
     @Override
@@ -196,13 +161,16 @@ final class XaBranch implements ResourceBranch {
         return findDamage().isEmpty();
     }
 
-    /** Returns why the branch may lack some of its work, or empty if it is intact (rule P10). */
+    /**
+     * Returns why the branch may lack some of its work, or empty if it is intact. An SQL error that the application has
+     * caught may have rolled back the whole transaction, and a YES vote would then lose that work (rule P10).
+     */
     private Optional<String> findDamage() {
-        useSdkTimeout();
+        heldSession.useSdkTimeout();
         try {
-            Connection connection = requireSession().connection();
+            Connection connection = heldSession.require().connection();
             XaSession.of(connection).insertDeferredRow();
-            boolean intact = !rowInserted || database.records().isVisibleInBranch(connection, xid.transaction());
+            boolean intact = !heldSession.hasBranchRow() || database.records().isVisibleInBranch(connection, xid.transaction());
             return intact ? Optional.empty() : Optional.of(BuiltInDialect.DAMAGED);
         } catch (SQLException e) {
             LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
@@ -212,11 +180,11 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public boolean restart(Deadline deadline) {
-        until = deadline;
+        unitDeadline = deadline;
         try {
-            BorrowedSession open = requireSession();
-            restartAt(open.connection().getTransactionIsolation());
-            open.session().isolationControl().begin(restarter, /* declared= */ true);
+            BorrowedSession held = heldSession.require();
+            restartAt(held.connection().getTransactionIsolation());
+            held.session().isolationControl().begin(restarter, /* declared= */ true);
         } catch (SQLException e) {
             throw new CannotCreateTransactionException(
                     "Failed to restart the branch of " + xid.transaction()
@@ -229,31 +197,31 @@ final class XaBranch implements ResourceBranch {
     /**
      * Rolls the branch back, and begins it again with the same XID.
      *
-     * <p>The row's key is free for a moment. If a tombstone or another instance takes it, the branch fails (F2).
+     * <p>The row's key is free for a moment. If an abort or another instance takes it, the branch fails (rule P3).
      * Any failure closes the session, so that an application that catches the exception cannot work outside the branch.
      */
     private void restartAt(int isolation) throws SQLException {
-        BorrowedSession open = requireSession();
+        BorrowedSession held = heldSession.require();
         try {
-            endWork(open, XAResource.TMSUCCESS);
-            open.session().resource().rollback(xid);
-            open.session().leaveForRestart();
-            if (open.connection().getTransactionIsolation() != isolation) {
-                open.connection().setTransactionIsolation(isolation);
+            heldSession.endWork(held, XAResource.TMSUCCESS);
+            held.session().resource().rollback(xid);
+            held.session().leaveForRestart();
+            if (held.connection().getTransactionIsolation() != isolation) {
+                held.connection().setTransactionIsolation(isolation);
             }
-            open.session().begin(xid);
-            state = State.ACTIVE;
-            Optional<Obstacle> obstacle = rowInserted
-                    ? database.records().insertInNewBranch(open.connection(), xid.transaction())
+            held.session().begin(xid);
+            heldSession.restarted();
+            Optional<Obstacle> obstacle = heldSession.hasBranchRow()
+                    ? database.records().insertInNewBranch(held.connection(), xid.transaction())
                     : Optional.empty();
             if (obstacle.isPresent()) {
                 throw new SQLException("The branch could not insert its row again: " + obstacle.get());
             }
         } catch (SQLException | XAException | RuntimeException e) {
-            open.session().terminate();
+            held.session().terminate();
             throw new SQLException("Failed to restart the branch of " + xid.transaction(), e);
         }
-        open.session().networkTimeout().allowUntil(until);
+        held.session().networkTimeout().allowUntil(unitDeadline);
     }
 
     @Override
@@ -265,36 +233,36 @@ final class XaBranch implements ResourceBranch {
     @Override
     public PrepareResult prepare() {
         objection = null;
-        BorrowedSession open = borrowed;
-        if (open == null) {
+        BorrowedSession held = heldSession.current();
+        if (held == null) {
             return failPrepare("the branch has lost its connection");
         }
-        if (!rowInserted) {
-            return completeReadOnly(open);
+        if (!heldSession.hasBranchRow()) {
+            return completeReadOnly(held);
         }
         try {
-            open.session().insertDeferredRow();
+            held.session().insertDeferredRow();
         } catch (SQLException e) {
             return failPrepare(BuiltInDialect.DAMAGED + ": " + e.getMessage());
         }
-        Optional<String> damage =
-                state == State.ACTIVE && open.session().checksAtPrepare() ? Optional.empty() : findDamage();
+        boolean prepareIncludesCheck = heldSession.isActive() && held.session().checksAtPrepare();
+        Optional<String> damage = prepareIncludesCheck ? Optional.empty() : findDamage();
         if (damage.isPresent()) {
             return failPrepare(damage.get());
         }
         try {
-            endWork(open, XAResource.TMSUCCESS);
+            heldSession.endWork(held, XAResource.TMSUCCESS);
         } catch (XAException e) {
             return failPrepare(XaFailures.describe("XA end", e), e);
         }
-        PrepareResult result = prepare(open);
-        stored.afterPrepare(result);
+        PrepareResult result = callXaPrepare(held);
+        facts.afterPrepare(result);
         return result;
     }
 
-    private PrepareResult prepare(BorrowedSession open) {
+    private PrepareResult callXaPrepare(BorrowedSession held) {
         try {
-            int result = open.session().prepare(xid, () -> database.records().intactQuery(xid.transaction()));
+            int result = held.session().prepare(xid, () -> database.records().intactQuery(xid.transaction()));
             if (result != XAResource.XA_OK) {
                 failPrepare("XA prepare returned " + result);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
@@ -304,18 +272,18 @@ final class XaBranch implements ResourceBranch {
             return XaFailures.isRollback(e) ? failed : PrepareResult.UNKNOWN;
         }
         switch (database.dialect().prepared()) {
-            case LOST_WITH_CONNECTION -> open.session().markPrepared();
+            case LOST_WITH_CONNECTION -> held.session().markPrepared();
             case BOUND_TO_CONNECTION -> {}
-            case FREE -> release(open);
+            case FREE -> heldSession.release(held);
         }
         return PrepareResult.PREPARED;
     }
 
     /** Ends a read-only branch. It has no row to prove a commit, so it fails if it has written anything. */
-    private PrepareResult completeReadOnly(BorrowedSession open) {
-        useSdkTimeout();
+    private PrepareResult completeReadOnly(BorrowedSession held) {
+        heldSession.useSdkTimeout();
         try {
-            if (database.dialect().hasUncommittedChanges(open.connection())) {
+            if (database.dialect().hasUncommittedChanges(held.connection())) {
                 return failPrepare("the branch modified data although all of its methods are declared read-only");
             }
         } catch (SQLException e) {
@@ -335,25 +303,20 @@ final class XaBranch implements ResourceBranch {
         return PrepareResult.FAILED;
     }
 
-    private void endWork(BorrowedSession open, int flag) throws XAException {
-        if (state == State.ACTIVE) {
-            state = State.ENDED;
-            open.session().end(xid, flag);
-        }
-    }
-
     /**
-     * While the preparing session is closing, MariaDB can acknowledge another session's commit without executing it.
-     * Such a commit counts as unconfirmed, so that the branch's row is read (rule P4).
+     * Commits the prepared branch on its own session, or else on a spare one.
+     *
+     * <p>While the preparing session is closing, MariaDB can acknowledge another session's commit without executing it.
+     * On such an engine, a commit on a spare session counts as unconfirmed, so that the branch's row is read (rule P4).
      */
     @Override
     public boolean commitPrepared() {
-        BorrowedSession held = borrowed;
+        BorrowedSession held = heldSession.current();
         if (held != null) {
-            return report(completeAndRelease(held, resource -> resource.commit(xid, false)));
+            return recordCommitResult(completeAndRelease(held, resource -> resource.commit(xid, /* onePhase= */ false)));
         }
-        boolean acknowledged = database.completeOnSpare(xid, spare -> spare.commit(xid, false));
-        stored.afterCommit(acknowledged);
+        boolean acknowledged = database.completeOnSpare(xid, spare -> spare.commit(xid, /* onePhase= */ false));
+        facts.afterCommit(acknowledged);
         return acknowledged && !isBoundToConnection();
     }
 
@@ -363,36 +326,39 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public boolean commitOnePhase() {
-        BorrowedSession held = borrowed;
+        BorrowedSession held = heldSession.current();
         if (held == null) {
-            return report(Optional.of(BuiltInDialect.DAMAGED));
+            return recordCommitResult(Optional.of(BuiltInDialect.DAMAGED));
         }
-        return report(findDamage()
-                .or(() -> completeAndRelease(held, resource -> {
-                    endWork(held, XAResource.TMSUCCESS);
-                    resource.commit(xid, true);
-                })));
+        Optional<String> damage = findDamage();
+        if (damage.isPresent()) {
+            return recordCommitResult(damage);
+        }
+        return recordCommitResult(completeAndRelease(held, resource -> {
+            heldSession.endWork(held, XAResource.TMSUCCESS);
+            resource.commit(xid, /* onePhase= */ true);
+        }));
     }
 
-    /** Makes the failure of a commit the objection, and returns whether there was none. */
-    private boolean report(Optional<String> failure) {
+    /** Keeps the failure of a commit for {@link #objection()}, and returns whether the commit has succeeded. */
+    private boolean recordCommitResult(Optional<String> failure) {
         objection = failure.orElse(null);
         return failure.isEmpty();
     }
 
     @Override
     public void rollBackLive() {
-        BorrowedSession held = borrowed;
+        BorrowedSession held = heldSession.current();
         if (held == null) {
             return;
         }
         if (held.session().isDisconnected()) {
-            discard(held);
+            heldSession.discard(held);
             return;
         }
         Optional<String> failure = completeAndRelease(held, resource -> {
             try {
-                endWork(held, XAResource.TMFAIL);
+                heldSession.endWork(held, XAResource.TMFAIL);
             } catch (XAException e) {
                 LOG.debug(
                         "XA end failed, probably because the branch is already rolled back: transaction={}",
@@ -402,7 +368,7 @@ final class XaBranch implements ResourceBranch {
             resource.rollback(xid);
         });
         if (failure.isPresent()) {
-            discard(held); // The objection stays, because the failure that has led to the rollback says more.
+            heldSession.discard(held); // The objection stays, because the failure that has led to the rollback says more.
         }
     }
 
@@ -433,34 +399,34 @@ final class XaBranch implements ResourceBranch {
      */
     @Override
     public FactsRead readFacts() {
-        BorrowedSession held = borrowed;
+        BorrowedSession held = heldSession.current();
         if (held == null) {
-            return stored.read();
+            return facts.read();
         }
         if (database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
-            FactsRead read = stored.read();
+            FactsRead read = facts.read();
             boolean absent = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
             if (!absent && held.session().isOpen()) {
                 return read;
             }
         }
-        discard(held);
-        return stored.read();
+        heldSession.discard(held);
+        return facts.read();
     }
 
     /**
-     * MariaDB can acknowledge a commit without executing it. The branch is then missing from XA RECOVER, but still locks
-     * the key of its row.
+     * Reads the stored state again, and distrusts a result without any trace. After MariaDB has acknowledged a commit
+     * without executing it, the branch is missing from XA RECOVER, but still locks the key of its row.
      */
     @Override
     public FactsRead readFactsAgain() {
         FactsRead read = readFacts();
-        return read.facts() == Facts.NONE && isBoundToConnection() ? stored.readIfEnded() : read;
+        return read.facts() == Facts.NONE && isBoundToConnection() ? facts.readIfEnded() : read;
     }
 
     @Override
     public FoundPrepared foundPrepared() {
-        stored.confirmPrepare();
+        facts.confirmPrepare();
         return ResourceBranch.super.foundPrepared();
     }
 
@@ -472,27 +438,7 @@ final class XaBranch implements ResourceBranch {
             LOG.warn("Failed to complete a branch: transaction={} code={}", xid.transaction(), e.errorCode, e);
             return Optional.of(XaFailures.describe("XA completion", e));
         }
-        release(held);
+        heldSession.release(held);
         return Optional.empty();
-    }
-
-    private void release(BorrowedSession held) {
-        detach();
-        if (reusable) {
-            held.release();
-        } else {
-            held.discard();
-        }
-    }
-
-    private void discard(BorrowedSession held) {
-        detach();
-        held.discard();
-    }
-
-    private void detach() {
-        state = State.DETACHED;
-        borrowed = null;
-        rowInserted = false;
     }
 }

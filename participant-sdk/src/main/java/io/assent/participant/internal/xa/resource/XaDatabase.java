@@ -27,7 +27,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 
-/** A {@link BranchResource} for a database that runs branches through XA and stores their records in its own tables. */
+/**
+ * A participant's database, which runs branches through XA and stores their records in its own tables.
+ *
+ * <p>It creates an {@link XaBranch} for each transaction. It also lists and completes prepared branches on <i>spare</i>
+ * sessions, which the pool has in addition to those for branches.
+ */
 public record XaDatabase(String participant, XaPool pool, BranchRecordStore records, Dialect dialect)
         implements BranchResource {
 
@@ -72,15 +77,18 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
 
     @Override
     public Set<TransactionId> prepared() {
-        return prepared(transaction -> true);
+        return listPrepared(transaction -> true);
     }
 
     /** Returns whether the transaction's branch is listed as prepared, without reading the rows of other branches. */
     boolean isPrepared(TransactionId transaction) {
-        return !prepared(transaction::equals).isEmpty();
+        return !listPrepared(transaction::equals).isEmpty();
     }
 
-    /** Returns false if the branch is known not to be prepared. Its rollback would make the driver or server log an error. */
+    /**
+     * Returns false only if the branch is known not to be prepared. The caller can then skip a rollback for which the
+     * driver or the server would log an error.
+     */
     boolean mayBePrepared(TransactionId transaction) {
         try {
             return isPrepared(transaction);
@@ -89,11 +97,11 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
         }
     }
 
-    private Set<TransactionId> prepared(Predicate<TransactionId> wanted) {
+    private Set<TransactionId> listPrepared(Predicate<TransactionId> wanted) {
         try {
             BorrowedSession spare = pool.borrowSpare();
             try {
-                Set<TransactionId> prepared = prepared(spare, wanted);
+                Set<TransactionId> prepared = listPreparedOn(spare, wanted);
                 spare.release();
                 return prepared;
             } catch (SQLException | XAException e) {
@@ -105,17 +113,13 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
         }
     }
 
-    private Set<TransactionId> prepared(BorrowedSession spare, Predicate<TransactionId> wanted)
+    private Set<TransactionId> listPreparedOn(BorrowedSession spare, Predicate<TransactionId> wanted)
             throws SQLException, XAException {
+        Predicate<Xid> isWanted =
+                xid -> BranchXid.transactionOf(xid, participant).filter(wanted).isPresent();
+        Dialect.Ended hasEnded = xid -> hasCommittedRow(spare.connection(), xid);
         try {
-            return dialect
-                    .listPrepared(
-                            spare.session().resource(),
-                            xid -> BranchXid.transactionOf(xid, participant)
-                                    .filter(wanted)
-                                    .isPresent(),
-                            xid -> hasCommittedRow(spare.connection(), xid))
-                    .stream()
+            return dialect.listPrepared(spare.session().resource(), isWanted, hasEnded).stream()
                     .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
                     .collect(Collectors.toSet());
         } catch (RuntimeException e) {
@@ -126,17 +130,20 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
         }
     }
 
-    /** The connection has the isolation level of the application's pool, which may show a prepared branch's row. */
+    /**
+     * Returns whether the branch has a committed row. The connection has the isolation level of the application's pool,
+     * and READ UNCOMMITTED would also show the row of a branch that is only prepared.
+     */
     private boolean hasCommittedRow(Connection connection, Xid xid) throws SQLException {
-        boolean dirty = connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED;
-        if (dirty) {
+        boolean readsUncommitted = connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED;
+        if (readsUncommitted) {
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
         }
         try {
             return records.row(connection, TransactionId.ofBytes(xid.getGlobalTransactionId()))
                     .isPresent();
         } finally {
-            if (dirty) {
+            if (readsUncommitted) {
                 connection.setTransactionIsolation(Connection.TRANSACTION_READ_UNCOMMITTED);
             }
         }

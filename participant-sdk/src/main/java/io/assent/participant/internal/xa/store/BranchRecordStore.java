@@ -115,6 +115,7 @@ public final class BranchRecordStore {
         return Obstacle.FAILED;
     }
 
+    /** Reads the row that has made an insert fail, and reports it only once a failover cannot lose it. */
     private Obstacle obstacleOfExistingRow(TransactionId transaction) {
         try {
             Optional<RecordedOutcome> found = row(transaction);
@@ -128,8 +129,9 @@ public final class BranchRecordStore {
     }
 
     /**
-     * Returns whether the branch row exists in the connection's transaction, which proves that all of its work is intact
-     * (rule P10). The row is read last, because PostgreSQL silently rolls back a failed transaction on prepare.
+     * Returns whether the branch row exists in the connection's transaction, which proves that no error has rolled back
+     * the branch's work (rule P10). The prepare alone is no proof, because PostgreSQL silently rolls back a failed
+     * transaction on prepare.
      */
     public boolean isVisibleInBranch(Connection branch, TransactionId transaction) throws SQLException {
         if (traits.intactQuery() == null) {
@@ -178,7 +180,8 @@ public final class BranchRecordStore {
     }
 
     /**
-     * Returns true only if every writing branch that the transaction opened before this call has ended (rule R3).
+     * Returns true only if every writing branch that the transaction opened before this call has ended. An
+     * action must not be confirmed or cancelled before that (rule R3).
      *
      * <p>Such a branch holds its row's key until it ends. A committed row or a free key is therefore proof. The test
      * for a free key is an insert that is rolled back, so it is also valid below the horizon and aborts nothing.
@@ -326,6 +329,7 @@ public final class BranchRecordStore {
      * Deletes the rows of the transactions at or below the given horizon.
      *
      * @param horizon the upper bound of forgotten ids, 40 characters long
+     * @return the number of deleted rows
      * @throws SQLException if the rows cannot be deleted at the moment
      */
     public int forget(String horizon) throws SQLException {

@@ -16,12 +16,19 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.Optional;
 
 /**
- * Inserts the branch row inside a branch, and then checks that the transaction is above the horizon (rule P7). If the key
- * was free only because another instance has deleted the row, the horizon that it stored beforehand is visible by then.
+ * Inserts the branch row inside a branch for {@link BranchRecordStore}, and checks that the transaction has not expired.
  *
- * <p>Above READ COMMITTED, a query in the branch could read an older snapshot, or take the snapshot before the
- * application has taken its locks. The check then uses another connection. Where the INSERT itself would take the
- * snapshot, it is deferred.
+ * <p>A late call must not reopen a branch that has committed. Normally the existing row makes its insert fail, but the rows
+ * up to the <i>horizon</i> are deleted. The horizon is stored before that deletion, so a check that follows the insert
+ * always finds it (rule P7). The isolation level decides how this is done:
+ *
+ * <ul>
+ *   <li>If each statement sees the latest data, the check runs in the branch.
+ *   <li>Otherwise it runs on another connection. In the branch, it could read an older snapshot, or take the snapshot
+ *       before the application has taken its locks.
+ *   <li>On an engine with a {@link PipelinedInsert}, even the INSERT takes the snapshot, so {@link #insertOrDefer}
+ *       postpones it.
+ * </ul>
  *
  * <p>Each insert returns {@link Obstacle#FORGOTTEN} or empty, and throws if the key is taken or locked.
  *
@@ -33,7 +40,8 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
     Optional<Obstacle> insert(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
             Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.LATER);
-            return obstacle.isPresent() || seesLatest(branch) ? obstacle : checkHorizonOutside(transaction);
+            boolean conclusive = obstacle.isPresent() || seesLatest(branch);
+            return conclusive ? obstacle : checkHorizonOutside(transaction);
         }
         table.insertBranchRow(branch, transaction);
         return seesLatest(branch) ? checkHorizon(branch, transaction) : checkHorizonOutside(transaction);
@@ -51,34 +59,40 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
             return insertPipelined(pipeline, branch, transaction, Timing.FIRST);
         }
         Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.TRIAL);
-        // The first insert needs no other connection: its snapshot shows any horizon that had freed the key.
-        JdbcCall first =
-                deferred(branch, transaction, own -> insertPipelined(pipeline, own, transaction, Timing.LATER));
-        JdbcCall withSnapshot = deferred(branch, transaction, own -> insert(own, transaction));
-        XaSession.of(branch).deferRow(first, withSnapshot);
+        // This insert takes the snapshot, which shows any horizon that has freed the key. It needs no other connection.
+        JdbcCall firstInsert =
+                deferred(branch, transaction, same -> insertPipelined(pipeline, same, transaction, Timing.LATER));
+        // A rollback to a savepoint can remove the row, and keeps the snapshot, which may be old by then.
+        JdbcCall reinsert = deferred(branch, transaction, same -> insert(same, transaction));
+        XaSession.of(branch).deferRow(firstInsert, reinsert);
         return obstacle;
     }
 
-    /** Wraps an insert that runs as part of the application's statement, which any obstacle must fail. */
+    /** Wraps an insert that runs as part of the application's statement, so that any obstacle fails that statement. */
     private JdbcCall deferred(
             Connection branch, TransactionId transaction, LocalTransactions.Work<Optional<Obstacle>> insert) {
         return () -> {
-            try {
-                if (insert.on(branch).isEmpty()) {
-                    return;
-                }
-            } catch (SQLException e) {
-                if (!dialect.isDuplicateKey(e) && !dialect.isLockTimeout(e)) {
-                    throw e;
-                }
+            if (!succeeds(insert, branch)) {
+                // Without the cause, because the application would take it for a conflict of its own statement.
+                throw new SQLTransactionRollbackException(
+                        "The branch of " + transaction
+                                + " has been ended or opened elsewhere since this call began. Retry the"
+                                + " whole distributed transaction.",
+                        "40000");
             }
-            // Without the cause, because the application would take it for a conflict of its own statement.
-            throw new SQLTransactionRollbackException(
-                    "The branch of " + transaction
-                            + " has been ended or opened elsewhere since this call began. Retry the"
-                            + " whole distributed transaction.",
-                    "40000");
         };
+    }
+
+    /** Runs the insert, and returns false if the transaction has expired, or the key is taken or locked. */
+    private boolean succeeds(LocalTransactions.Work<Optional<Obstacle>> insert, Connection branch) throws SQLException {
+        try {
+            return insert.on(branch).isEmpty();
+        } catch (SQLException e) {
+            if (dialect.isDuplicateKey(e) || dialect.isLockTimeout(e)) {
+                return false;
+            }
+            throw e;
+        }
     }
 
     /** Inserts the row and checks the horizon in one round trip. */

@@ -25,22 +25,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Ledger} that is stored in the table {@code assent_meta} and cached in memory.
+ * A {@link Ledger} that is stored in the key-value table {@code assent_meta} and cached in memory. It has these entries:
  *
- * <p>The table holds the participant id to which the database is bound, the group incarnations that the participant's
- * own coordinators have confirmed, and the horizons up to which transactions are forgotten. This class is thread-safe.
+ * <ul>
+ *   <li>{@code participant}: the ID of the participant to which the tables are <i>bound</i>, and which alone may use them.
+ *   <li>{@code database-id}: a random value that distinguishes this database from others.
+ *   <li>{@code incarnation:<incarnation>}: the identifier of a group of the participant's own coordinators.
+ *   <li>{@code horizon:<incarnation>}: the ID up to which that group has forgotten its transactions.
+ *   <li>{@code replica-marker}: a random value by which {@link ReplicaDetector} recognizes a replica.
+ * </ul>
+ *
+ * <p>Other features can add entries. The static methods use the caller's connection, which may belong to a branch or lead
+ * to another database. This class is thread-safe.
  */
 public final class DatabaseLedger implements Ledger {
 
+    static final String REPLICA_MARKER = "replica-marker";
+
     private static final String PARTICIPANT = "participant";
+    private static final String DATABASE_ID = "database-id";
+    private static final String INCARNATION = "incarnation:";
+    private static final String HORIZON = "horizon:";
 
     /** The SQL states for a lost connection, a conflict, a lack of resources, a cancellation and a timeout. */
     private static final Pattern TRANSIENT_STATES = Pattern.compile("08|25|40|5[3578]|70|HYT");
 
-    static final String REPLICA_MARKER = "replica-marker";
-
-    private static final String INCARNATION = "incarnation:";
-    private static final String HORIZON = "horizon:";
     private static final Pattern ID_TEXT = Pattern.compile("[0-9a-v]{" + TransactionId.TEXT_LENGTH + "}");
 
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseLedger.class);
@@ -80,10 +89,9 @@ public final class DatabaseLedger implements Ledger {
     /** Returns an entry of the table with this prefix, if both exist. */
     static Optional<String> valueOf(Connection connection, String prefix, String key) throws SQLException {
         // On PostgreSQL, a missing table would end the connection's transaction.
-        Savepoint before =
-                connection.getAutoCommit() || !connection.getMetaData().supportsSavepoints()
-                        ? null
-                        : connection.setSavepoint();
+        boolean canUseSavepoint =
+                !connection.getAutoCommit() && connection.getMetaData().supportsSavepoints();
+        Savepoint before = canUseSavepoint ? connection.setSavepoint() : null;
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery(
                         "SELECT meta_value FROM " + prefix + "assent_meta WHERE meta_key = '" + key + "'")) {
@@ -92,13 +100,16 @@ public final class DatabaseLedger implements Ledger {
             if (before != null && !connection.isClosed()) {
                 connection.rollback(before);
             }
-            // Engines disagree on the state for a missing table, but these failures say nothing about the table.
-            if (e.getSQLState() != null
-                    && TRANSIENT_STATES.matcher(e.getSQLState()).lookingAt()) {
+            if (isTransient(e)) {
                 throw e;
             }
-            return Optional.empty();
+            return Optional.empty(); // Engines disagree on the state for a missing table, so any other one counts as that.
         }
+    }
+
+    private static boolean isTransient(SQLException failure) {
+        String state = failure.getSQLState();
+        return state != null && TRANSIENT_STATES.matcher(state).lookingAt();
     }
 
     /**
@@ -121,7 +132,7 @@ public final class DatabaseLedger implements Ledger {
                             + bound + ".");
         }
         databaseId = computeIfAbsent(
-                "database-id", () -> UUID.randomUUID().toString().substring(0, 8));
+                DATABASE_ID, () -> UUID.randomUUID().toString().substring(0, 8));
     }
 
     @Override
@@ -139,7 +150,7 @@ public final class DatabaseLedger implements Ledger {
         return insert(key, value) ? value : get(key).orElse("");
     }
 
-    /** Replaces the marker with a random value, which no earlier copy of the database has. */
+    /** Replaces the replica marker with a random value, which no earlier copy of the database has. */
     void renewReplicaMarker() throws SQLException {
         String marker = UUID.randomUUID().toString();
         computeIfAbsent(REPLICA_MARKER, () -> marker);
@@ -151,9 +162,9 @@ public final class DatabaseLedger implements Ledger {
         return transactions.run(connection -> Sql.text(connection, select, key));
     }
 
-    private List<String> readAll(String kind) throws SQLException {
+    private List<String> readAll(String keyPrefix) throws SQLException {
         String query = "SELECT meta_value FROM " + table + " WHERE meta_key LIKE ?";
-        return transactions.run(connection -> Sql.column(connection, 0, query, kind + "%"));
+        return transactions.run(connection -> Sql.column(connection, 0, query, keyPrefix + "%"));
     }
 
     /**

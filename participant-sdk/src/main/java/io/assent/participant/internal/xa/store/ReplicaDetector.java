@@ -13,12 +13,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes a replica of a participant's database. Thread-safe.
+ * Recognizes a replica of a participant's database. A query that the application sends to a replica would miss the
+ * uncommitted changes of its own branch. There are two tests:
  *
- * <p>A connection that sees the participant's tables {@linkplain #mayBeReplica may} lead to a replica, which is enough to
- * reject a query. It may also lead to a tenant's copy, so running a query elsewhere needs proof that the primary's
- * changes arrive there. That proof is a random marker, which is written to the primary for this purpose. A server's
- * identity proves nothing, because all physical copies share it.
+ * <ul>
+ *   <li>{@link #mayBeReplica} checks whether a connection sees the participant's tables. That is enough to reject a query.
+ *   <li>{@link #examine} provides the proof that is needed to run the query on the primary instead, because the connection
+ *       may also lead to a tenant's copy of the database. The proof is a random <i>marker</i> that is written to the primary
+ *       and then appears on the connection. A server's identity proves nothing, because all physical copies share it.
+ * </ul>
+ *
+ * <p>This class is thread-safe.
  */
 public final class ReplicaDetector {
 
@@ -35,6 +40,11 @@ public final class ReplicaDetector {
         MARKED
     }
 
+    /**
+     * A participant's own database.
+     *
+     * @param schemas the result of {@link #schemasOf} for its connections
+     */
     private record PrimaryDatabase(TableLocation tables, String schemas, DatabaseLedger ledger) {}
 
     /** The default catalog and schema of a connection. Another data source can reach the same tables from others. */
@@ -49,7 +59,7 @@ public final class ReplicaDetector {
     private record TableLocation(Namespace namespace, String tablePrefix) {}
 
     /** One entry for each of the service's participants whose tables are outside its connections' schema. */
-    private final List<TableLocation> locations = new CopyOnWriteArrayList<>();
+    private final List<TableLocation> tablesInOtherSchemas = new CopyOnWriteArrayList<>();
 
     private final Map<String, PrimaryDatabase> primaries = new ConcurrentHashMap<>();
 
@@ -57,13 +67,13 @@ public final class ReplicaDetector {
     public void register(String participant, String tablePrefix, Connection primary, DatabaseLedger ledger)
             throws SQLException {
         Namespace namespace = Namespace.of(primary);
-        if (!tablePrefix.isEmpty()
-                && !tablePrefix.equals(Sql.quote(primary, Objects.toString(namespace.schema(), "")) + ".")) {
-            locations.add(new TableLocation(namespace, tablePrefix));
+        TableLocation tables = new TableLocation(namespace, tablePrefix);
+        boolean inDefaultSchema = tablePrefix.isEmpty()
+                || tablePrefix.equals(Sql.quote(primary, Objects.toString(namespace.schema(), "")) + ".");
+        if (!inDefaultSchema) {
+            tablesInOtherSchemas.add(tables);
         }
-        primaries.put(
-                participant,
-                new PrimaryDatabase(new TableLocation(namespace, tablePrefix), schemasOf(primary), ledger));
+        primaries.put(participant, new PrimaryDatabase(tables, schemasOf(primary), ledger));
     }
 
     /** Writes a new marker to the participant's database. */
@@ -77,20 +87,31 @@ public final class ReplicaDetector {
         if (!primary.schemas().equals(schemasOf(connection)) || !mayBeReplica(connection, participant::equals)) {
             return Finding.OTHER;
         }
-        if (isPostgres(connection)
-                && !isReadOnly(connection)
-                && Sql.text(connection, "SELECT 1 FROM pg_policy").isPresent()) {
-            return Finding.OTHER; // Row security can give each pool the rows of another tenant.
+        if (mayShowOtherTenant(connection)) {
+            return Finding.OTHER;
         }
-        TableLocation tables = primary.tables();
-        // On MariaDB and MySQL, the prefix names the primary's database, which a tenant on its server can also read.
-        String prefix = isPostgres(connection) || tables.namespace().equals(Namespace.of(connection))
-                ? tables.tablePrefix()
-                : "";
+        String prefix = markerTablePrefix(connection, primary.tables());
         Optional<String> marker = DatabaseLedger.valueOf(connection, prefix, DatabaseLedger.REPLICA_MARKER);
         return marker.isPresent() && marker.equals(primary.ledger().get(DatabaseLedger.REPLICA_MARKER))
                 ? Finding.MARKED
                 : Finding.UNMARKED;
+    }
+
+    /** On a writable PostgreSQL server, row security can give each pool another tenant's rows of the same tables. */
+    private static boolean mayShowOtherTenant(Connection connection) throws SQLException {
+        return isPostgres(connection)
+                && !isReadOnly(connection)
+                && Sql.text(connection, "SELECT 1 FROM pg_policy").isPresent();
+    }
+
+    /**
+     * Returns the prefix of the table in which to look for the marker. On MariaDB and MySQL, the participant's prefix names
+     * the primary's database. A tenant's connection to the same server would find the marker there, and pass for a replica.
+     */
+    private static String markerTablePrefix(Connection connection, TableLocation tables) throws SQLException {
+        return isPostgres(connection) || tables.namespace().equals(Namespace.of(connection))
+                ? tables.tablePrefix()
+                : "";
     }
 
     /** Returns whether the connection's server accepts no writes. */
@@ -116,14 +137,19 @@ public final class ReplicaDetector {
 
     /** Returns whether the connection leads to the tables of one of these participants. */
     public boolean mayBeReplica(Connection connection, Predicate<String> participants) throws SQLException {
-        for (TableLocation location : locations) {
+        for (TableLocation location : tablesInOtherSchemas) {
             if (location.namespace().equals(Namespace.of(connection))
-                    && DatabaseLedger.participantOf(connection, location.tablePrefix())
-                            .filter(participants)
-                            .isPresent()) {
+                    && hasTablesOf(participants, connection, location.tablePrefix())) {
                 return true;
             }
         }
-        return DatabaseLedger.participantOf(connection, "").filter(participants).isPresent();
+        return hasTablesOf(participants, connection, "");
+    }
+
+    private static boolean hasTablesOf(Predicate<String> participants, Connection connection, String tablePrefix)
+            throws SQLException {
+        return DatabaseLedger.participantOf(connection, tablePrefix)
+                .filter(participants)
+                .isPresent();
     }
 }

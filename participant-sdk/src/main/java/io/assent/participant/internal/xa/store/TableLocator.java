@@ -20,12 +20,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.init.ScriptException;
 
 /**
- * Determines the schema of a participant's tables, which every statement of the SDK then names.
+ * Determines at startup which schema has a participant's tables. Every statement of the SDK then names that schema.
  *
- * <p>A second set of tables would hide the branches, steps and actions in the first. Behind a transaction pooler, the
- * search path can differ for each transaction, so the tables are identified by the participant ID in {@code
- * assent_meta}. Tables outside the configured schema may belong to another environment, and are never used. A
- * second set is created beside them only if the path is reliable and they hold no steps or actions.
+ * <p>Two mistakes must be avoided. A second set of tables would hide the unfinished branches, saga steps and actions in the
+ * first. Tables with the same participant ID in another schema may belong to another environment.
+ *
+ * <p>The schema in {@code assent.participant.table-schema} takes precedence. Without it, and on an engine with a search
+ * path, the path alone is not enough, because behind a transaction pooler it can differ for each transaction. This class
+ * then searches all schemas for the participant's ID in {@code assent_meta}, and {@link #choose} decides.
  */
 public final class TableLocator {
 
@@ -53,7 +55,7 @@ public final class TableLocator {
             return path.stream().filter(own::contains).findFirst();
         }
 
-        /** Returns the schema for a participant without tables. Empty if the path is. */
+        /** Returns the schema for a participant without tables, or empty if the path has no schema. */
         Optional<String> forFirstStart() {
             return path.stream()
                     .filter(unbound::contains)
@@ -87,8 +89,8 @@ public final class TableLocator {
     }
 
     /**
-     * Returns the quoted schema that has the tables or should receive them, and a dot. The empty string stands for the
-     * connection's schema.
+     * Returns the prefix for the names of the tables: the quoted schema that has them or should receive them, and a dot.
+     * The empty string stands for the connection's schema.
      *
      * @throws StartupRefusedException if the participant has tables elsewhere
      */
@@ -97,8 +99,9 @@ public final class TableLocator {
     }
 
     /**
-     * Does the same for an instance that may create the tables. If the schema depends on a search path, this method
-     * creates and binds them in one transaction, so that instances that start together agree on it.
+     * Acts like {@link #locate()}, for an instance that may create the tables. If the schema depends on a search path, this
+     * method creates them and stores the participant's ID in one transaction, so that instances that start together agree
+     * on the schema.
      */
     public String locateOrClaim() throws SQLException {
         SchemaCatalog schemas = catalog;
@@ -125,7 +128,7 @@ public final class TableLocator {
             return catalog == null ? "" : search(connection, catalog);
         }
         String prefix = prefixOf(connection, tableSchema);
-        if (!isOwn(connection, prefix) && isOwn(connection, defaultPrefix(connection))) {
+        if (!hasOwnTables(connection, prefix) && hasOwnTables(connection, defaultPrefix(connection))) {
             throw new StartupRefusedException(
                     "Participant \"" + participant + "\" already has tables in the connection's schema, and none in \""
                             + tableSchema + "\".",
@@ -239,7 +242,7 @@ public final class TableLocator {
         warn.about(participant, "{}: participant={} schemas={}", message, participant, schemas);
     }
 
-    private boolean isOwn(Connection connection, String prefix) throws SQLException {
+    private boolean hasOwnTables(Connection connection, String prefix) throws SQLException {
         return !BuiltInDialect.of(dialect).lacksTable(connection, prefix + "assent_meta")
                 && participantOf(connection, prefix).filter(participant::equals).isPresent();
     }

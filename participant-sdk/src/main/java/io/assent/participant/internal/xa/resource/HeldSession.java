@@ -1,0 +1,130 @@
+package io.assent.participant.internal.xa.resource;
+
+import io.assent.participant.internal.jdbc.dialect.BranchXid;
+import io.assent.participant.internal.jdbc.pool.BorrowedSession;
+import java.sql.SQLException;
+import javax.transaction.xa.XAException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The database session that one {@link XaBranch} has borrowed from the pool, if any, and the state of that session.
+ *
+ * <pre>
+ * DETACHED --attach--&gt; ACTIVE --endWork--&gt; ENDED --release or discard--&gt; DETACHED
+ *                        ^-----restarted-----'
+ * </pre>
+ *
+ * <p>At the deadline, another thread may take the session away while a unit of work is running. An operation therefore
+ * gets the session once, and passes it to the methods that act on it.
+ */
+final class HeldSession {
+
+    private enum State {
+        /** There is no session: the branch has not been opened here, or has given its session back. */
+        DETACHED,
+        /** The session's statements belong to the branch. */
+        ACTIVE,
+        /**
+         * XA end has been called, which only H2 allows twice. The session stays until the branch is prepared, or until
+         * it is decided if the engine requires that, and after a failure until {@link XaBranch#readFacts} or a rollback.
+         */
+        ENDED
+    }
+
+    private final BranchXid xid;
+
+    private State state = State.DETACHED;
+
+    /** Null if and only if the state is {@code DETACHED}. */
+    private volatile @Nullable BorrowedSession borrowed;
+
+    private boolean hasBranchRow;
+
+    /** Whether the session may return to the pool. Once false, it stays false. */
+    private boolean reusable = true;
+
+    HeldSession(BranchXid xid) {
+        this.xid = xid;
+    }
+
+    /** Keeps a session on which the XA branch has been started. */
+    void attach(BorrowedSession held) {
+        borrowed = held;
+        state = State.ACTIVE;
+    }
+
+    /** Records that the XA branch has been started again on the same session. */
+    void restarted() {
+        state = State.ACTIVE;
+    }
+
+    @Nullable
+    BorrowedSession current() {
+        return borrowed;
+    }
+
+    /** Returns the session for a running unit, whose branch the deadline may have ended. */
+    BorrowedSession require() throws SQLException {
+        BorrowedSession held = borrowed;
+        if (held == null) {
+            throw new SQLException("The transaction has timed out, and its branch has been rolled back");
+        }
+        return held;
+    }
+
+    boolean isActive() {
+        return state == State.ACTIVE;
+    }
+
+    /** Returns whether the session has inserted or deferred the branch row. Only read-only work can lack it. */
+    boolean hasBranchRow() {
+        return hasBranchRow;
+    }
+
+    void setHasBranchRow(boolean inserted) {
+        hasBranchRow = inserted;
+    }
+
+    /** Applies the network timeout for the SDK's own statements, if there is a session. */
+    void useSdkTimeout() {
+        BorrowedSession held = borrowed;
+        if (held != null) {
+            held.session().networkTimeout().useSdkTimeout();
+        }
+    }
+
+    /** Calls XA end with this flag, unless it has been called already. */
+    void endWork(BorrowedSession held, int flag) throws XAException {
+        if (isActive()) {
+            state = State.ENDED;
+            held.session().end(xid, flag);
+        }
+    }
+
+    /** Makes {@link #release} close the session. */
+    void preventReuse() {
+        reusable = false;
+    }
+
+    /** Returns the session to the pool, unless it must not be reused. */
+    void release(BorrowedSession held) {
+        detach();
+        if (reusable) {
+            held.release();
+        } else {
+            held.discard();
+        }
+    }
+
+    /** Closes the session. */
+    void discard(BorrowedSession held) {
+        detach();
+        held.discard();
+    }
+
+    private void detach() {
+        state = State.DETACHED;
+        borrowed = null;
+        hasBranchRow = false;
+    }
+}
