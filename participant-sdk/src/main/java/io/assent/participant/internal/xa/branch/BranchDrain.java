@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>{@link #stop} runs while the web server still accepts connections, because the coordinators must reach the
- *       branches. It turns away calls for new branches, and waits until the accepted calls and the existing branches are
- *       decided. This service can still initiate transactions, which its running requests may need.
+ *       branches. It turns away calls for new branches, and waits until the accepted calls and the existing branches
+ *       are decided. This service can still initiate transactions, which its running requests may need.
  *   <li>{@link AfterRequests} runs once the web server has finished its requests. It admits no branch at all, and waits
  *       for those of the transactions that this service has initiated.
  * </ol>
@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 public final class BranchDrain extends PhasedLifecycle {
 
     /**
-     * Higher phases stop first. Spring Boot's web server stops accepting connections and finishes its requests at {@code
-     * DEFAULT_PHASE - 1024}, which lies between the two steps.
+     * Higher phases stop first. Spring Boot's web server stops accepting connections and finishes its requests at
+     * {@code DEFAULT_PHASE - 1024}, which lies between the two steps.
      */
     private static final int FIRST_PHASE = DEFAULT_PHASE - 512;
 
@@ -64,7 +64,8 @@ public final class BranchDrain extends PhasedLifecycle {
     /**
      * Lets a call open a branch, and makes the shutdown wait for it until {@link #release}.
      *
-     * @return false if the shutdown has begun. The call is registered even then, and the caller decides whether to serve it
+     * @return false if the shutdown has begun. The call is registered even then, and the caller decides whether to
+     *     serve it
      */
     public boolean accept(TransactionContext call) {
         accepted.add(call);

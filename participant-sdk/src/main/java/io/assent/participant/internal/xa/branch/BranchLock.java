@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lock of one {@link LiveBranch}, which is held for one event or one query.
  *
- * <p>A unit of work or a {@link BranchRead} lasts longer, and must not keep a coordinator's message waiting. It therefore
- * does not hold the lock, and others wait for its end in {@link #awaitTurn}. All methods except {@link #lock} need the lock.
+ * <p>A unit of work or a {@link BranchRead} lasts longer, and must not keep a coordinator's message waiting. It
+ * therefore does not hold the lock, and others wait for its end in {@link #awaitTurn}. All methods except {@link #lock}
+ * need the lock.
  */
 final class BranchLock {
 

@@ -146,7 +146,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                     "Rolling back a branch whose transaction has ended without it: transaction={}",
                     branch.transaction());
             branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED));
-            if (branch.isInDoubt()) { // It has voted early, and a prepared branch ignores the first event.
+            // A branch that has voted early is prepared, and ignores that event.
+            if (branch.isInDoubt()) {
                 branch.dispatch(new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
             }
         });
@@ -157,8 +158,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     }
 
     /**
-     * Runs a branch's task on a thread of its own, so that a branch with a silent connection delays no other. The task is
-     * skipped if the branch still has one, and a later round submits it again.
+     * Runs a branch's task on a thread of its own, so that a branch with a silent connection delays no other. The task
+     * is skipped if the branch still has one, and a later round submits it again.
      */
     private void submit(LiveBranch branch, Runnable task) {
         if (!usesBranchThreads) {
@@ -191,8 +192,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
      * Adopts the resource's prepared branches whose transactions this participant's coordinators began.
      *
      * <p>After the first scan, a branch is adopted only if the previous scan listed it too. Another instance may have
-     * just prepared it and be about to complete it. A branch of another cluster is only reported, and never in the first
-     * scan.
+     * just prepared it and be about to complete it. A branch of another cluster is only reported, and never in the
+     * first scan.
      */
     private void findPrepared() {
         Scan before = lastScan;
@@ -213,7 +214,9 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         }
         reportedForeign.retainAll(now.transactions());
         if (before != null && !ofUnknownOrigin.isEmpty()) {
-            incarnations.foreignAmong(ofUnknownOrigin).forEach(transaction -> reportForeign(transaction, before.time()));
+            incarnations
+                    .foreignAmong(ofUnknownOrigin)
+                    .forEach(transaction -> reportForeign(transaction, before.time()));
         }
     }
 
@@ -245,14 +248,16 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
         } catch (CoordinatorUnavailableException e) {
             LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
-            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ false)));
+            due.forEach(
+                    branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ false)));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
                     "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
                     due.size(),
                     e.getMessage());
-            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true)));
+            due.forEach(
+                    branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true)));
             return;
         } catch (RuntimeException e) {
             LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());

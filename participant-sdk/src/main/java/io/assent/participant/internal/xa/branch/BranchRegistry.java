@@ -47,8 +47,8 @@ public final class BranchRegistry implements AutoCloseable {
     private volatile @Nullable Runnable clearCaches;
 
     /**
-     * Whether an adopted branch may have committed. Recovery starts before Hibernate does, so {@link #clearCaches} may be
-     * set only afterwards, and a cache that outlives the process would then keep obsolete values.
+     * Whether an adopted branch may have committed. Recovery starts before Hibernate does, so {@link #clearCaches} may
+     * be set only afterwards, and a cache that outlives the process would then keep obsolete values.
      */
     private volatile boolean hasAdoptedCommit;
 
@@ -138,9 +138,7 @@ public final class BranchRegistry implements AutoCloseable {
 
     /** Returns the number of prepared branches that await a decision. */
     long countPrepared() {
-        return live.values().stream()
-                .filter(LiveBranch::isInDoubt)
-                .count();
+        return live.values().stream().filter(LiveBranch::isInDoubt).count();
     }
 
     /** Returns how long the oldest in-doubt branch has been in doubt in this process, or zero if there is none. */
@@ -248,8 +246,7 @@ public final class BranchRegistry implements AutoCloseable {
                 () -> BranchTokens.create(ledger.databaseId()));
         boolean forgotten = ledger.isForgotten(transaction);
         String earlierAbortReason = recentAborts.of(transaction).orElse(null);
-        ParticipantBranch state =
-                ParticipantBranch.unknown(transaction, participant(), forgotten, earlierAbortReason);
+        ParticipantBranch state = ParticipantBranch.unknown(transaction, participant(), forgotten, earlierAbortReason);
         BranchTimers timers = new BranchTimers(initialLookupDelay, maxLookupDelay);
         EndedUnits endedUnits =
                 new EndedUnits(task -> callbacks.submit(transaction, task), () -> onAdoptedCommit(transaction));

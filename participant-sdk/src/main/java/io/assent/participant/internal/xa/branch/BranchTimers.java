@@ -10,8 +10,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadlines of one branch, and the schedule of its outcome lookups. They start no thread: {@link BranchRecovery} polls
- * them. Changes to the deadlines need the branch's lock. Any thread may read them and use the schedule.
+ * The deadlines of one branch, and the schedule of its outcome lookups. They start no thread: {@link BranchRecovery}
+ * polls them. Changes to the deadlines need the branch's lock. Any thread may read them and use the schedule.
  */
 final class BranchTimers {
 
@@ -32,8 +32,8 @@ final class BranchTimers {
     private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
 
     /**
-     * Under three-phase commit, the time after which no coordinator can still be waiting for other members to pre-commit,
-     * so that this branch may commit on its own.
+     * Under three-phase commit, the time after which no coordinator can still be waiting for other members to
+     * pre-commit, so that this branch may commit on its own.
      */
     private volatile @Nullable Deadline preCommitDeadline;
 
@@ -70,7 +70,9 @@ final class BranchTimers {
         return isPreCommitTimeoutDue(now) ? Optional.of(new BranchEvent.PreCommitTimedOut()) : Optional.empty();
     }
 
-    /** The deadline rolls back unprepared work. Under three-phase commit, it also lets a prepared branch ask its peers. */
+    /**
+     * The deadline rolls back unprepared work. Under three-phase commit, it also lets a prepared branch ask its peers.
+     */
     private static boolean isAffectedByDeadline(ParticipantBranch branch) {
         return branch.work() != null && (branch.transaction().protocol().preCommits() || !branch.isInDoubt());
     }

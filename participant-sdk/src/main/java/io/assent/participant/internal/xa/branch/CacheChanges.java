@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parts of an object mapper's second-level cache whose rows a unit of work or a branch has changed, and the
- * invalidations that must follow its commit or rollback. Like the mapper's own list for a local transaction, its size is
- * proportional to the number of writes, and it is cleared at the end.
+ * invalidations that must follow its commit or rollback. Like the mapper's own list for a local transaction, its size
+ * is proportional to the number of writes, and it is cleared at the end.
  *
  * <p>Any thread may call {@link #contains}. The other methods need the unit's thread or the branch's lock.
  */

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Keeps the callbacks and the cache invalidations of a branch's ended units of work until the branch's outcome is known.
- * Both are lost if the process dies first.
+ * Keeps the callbacks and the cache invalidations of a branch's ended units of work until the branch's outcome is
+ * known. Both are lost if the process dies first.
  *
  * <p>It also counts the units whose work is in the branch. A unit can be <i>undone</i> by a rollback to its savepoint,
  * for a retry or an optional call. That discards all later work too, so only the latest unit may be undone.

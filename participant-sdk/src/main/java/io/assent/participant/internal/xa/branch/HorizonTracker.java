@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * Deletes the branch records that no coordinator can ask about any more.
  *
  * <p>A <i>horizon</i> is the ID up to which a group of coordinators has finished and forgotten its transactions. This
- * class stores each new horizon, and then deletes the records at or below it. Records are never deleted by age (rule P7).
+ * class stores each new horizon, and then deletes the records at or below it. Records are never deleted by age (rule
+ * P7).
  *
  * <p>A false horizon would delete commit records and block all new branches, permanently. A horizon in an incoming
  * request is therefore only a prompt to query the configured coordinators, and only their response is stored.
@@ -93,7 +94,10 @@ public final class HorizonTracker implements AutoCloseable {
         }
     }
 
-    /** Returns a valid transaction ID of the horizon's group. The horizon is none, because its protocol bits are all set. */
+    /**
+     * Returns a valid transaction ID of the horizon's group. The horizon is none, because its protocol bits are all
+     * set.
+     */
     private static String transactionNear(String horizon) {
         return horizon.substring(0, BIRTH_TEXT_LENGTH) + "0".repeat(TransactionId.TEXT_LENGTH - BIRTH_TEXT_LENGTH);
     }

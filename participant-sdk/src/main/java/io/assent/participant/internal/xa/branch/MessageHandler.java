@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Passes the messages of coordinators and peers to their branches, each on its own virtual thread.
  *
- * <p>A request has a batch of messages. Its response contains the replies that are ready shortly after the first one, so
- * that a slow branch does not delay the others. The sender retries the remaining messages.
+ * <p>A request has a batch of messages. Its response contains the replies that are ready shortly after the first one,
+ * so that a slow branch does not delay the others. The sender retries the remaining messages.
  *
  * <p>Concurrency is limited according to the number of available connections. A duplicate of a message that is still
  * being processed shares its result.
@@ -74,8 +74,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     /**
-     * Returns a key that is equal for duplicates of a message. Of a PREPARE, it keeps only the fields that affect the reply,
-     * because the deadline can differ between retries.
+     * Returns a key that is equal for duplicates of a message. Of a PREPARE, it keeps only the fields that affect the
+     * reply, because the deadline can differ between retries.
      */
     private static Message keyOf(Message message) {
         return message instanceof Message.Prepare p
@@ -208,8 +208,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     /**
-     * Returns whether the message may be processed. Before a branch prepares, the origin of its transaction must be stored,
-     * or recovery could take the branch for another cluster's and never complete it.
+     * Returns whether the message may be processed. Before a branch prepares, the origin of its transaction must be
+     * stored, or recovery could take the branch for another cluster's and never complete it.
      */
     private boolean registerIncarnationIfNeeded(Message message) {
         boolean mayPrepareOrCommit = message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;

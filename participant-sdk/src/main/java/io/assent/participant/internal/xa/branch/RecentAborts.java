@@ -83,10 +83,10 @@ final class RecentAborts {
     private static @Nullable String reasonInReply(@Nullable BranchAction response, String fallback) {
         return switch (response) {
             case BranchAction.ReportVote early when early.vote() == Vote.NO -> fallback;
-            case BranchAction.Reply(Reply.Voted voted) when voted.vote() == Vote.NO ->
-                Objects.requireNonNullElse(voted.reason(), fallback);
-            case BranchAction.Reply(Reply.OutcomeReported reported) when reported.outcome() == Outcome.ABORTED ->
-                Objects.requireNonNullElse(reported.reason(), fallback);
+            case BranchAction.Reply(Reply.Voted voted)
+            when voted.vote() == Vote.NO -> Objects.requireNonNullElse(voted.reason(), fallback);
+            case BranchAction.Reply(Reply.OutcomeReported reported)
+            when reported.outcome() == Outcome.ABORTED -> Objects.requireNonNullElse(reported.reason(), fallback);
             case null, default -> null;
         };
     }

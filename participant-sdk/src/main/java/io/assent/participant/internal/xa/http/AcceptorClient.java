@@ -33,12 +33,12 @@ import org.slf4j.event.Level;
 import tools.jackson.core.JacksonException;
 
 /**
- * Under Paxos Commit, sends a branch's YES vote directly to the <i>acceptors</i>, which are the coordinators' stores for
- * votes. That saves the hop through the leader.
+ * Under Paxos Commit, sends a branch's YES vote directly to the <i>acceptors</i>, which are the coordinators' stores
+ * for votes. That saves the hop through the leader.
  *
- * <p>A vote goes to a majority of the acceptors that the PREPARE names, in its order. It goes to the rest as soon as one of
- * those does not accept it. Votes queued for the same acceptor share a request. Nothing is retried, because the leader
- * relays any vote that the acceptors do not report. This class is thread-safe.
+ * <p>A vote goes to a majority of the acceptors that the PREPARE names, in its order. It goes to the rest as soon as
+ * one of those does not accept it. Votes queued for the same acceptor share a request. Nothing is retried, because the
+ * leader relays any vote that the acceptors do not report. This class is thread-safe.
  */
 public final class AcceptorClient implements DirectVotes, AutoCloseable {
 

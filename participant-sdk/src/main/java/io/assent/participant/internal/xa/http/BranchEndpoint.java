@@ -107,8 +107,8 @@ public final class BranchEndpoint extends HttpServlet {
     }
 
     /**
-     * Returns whether the sender may send all parts of a request. A message with the field {@code from} is a peer's. Only
-     * a coordinator may send other messages, or horizons, which lead to the deletion of records.
+     * Returns whether the sender may send all parts of a request. A message with the field {@code from} is a peer's.
+     * Only a coordinator may send other messages, or horizons, which lead to the deletion of records.
      */
     private boolean maySend(EndpointAccess.Sender sender, List<MessageForm> forms, @Nullable List<String> horizons) {
         boolean coordinator = sender == EndpointAccess.Sender.COORDINATOR;
@@ -120,8 +120,8 @@ public final class BranchEndpoint extends HttpServlet {
     }
 
     /**
-     * Returns whether a peer's message is allowed. Its inquiry aborts a branch that has not voted, so it is accepted only
-     * under three-phase commit, which needs it (rule T1).
+     * Returns whether a peer's message is allowed. Its inquiry aborts a branch that has not voted, so it is accepted
+     * only under three-phase commit, which needs it (rule T1).
      */
     private boolean isAllowedInquiry(MessageForm form) {
         return access.peers()

@@ -16,9 +16,9 @@ import org.springframework.dao.DataAccessResourceFailureException;
 /**
  * Reads from the database whether one branch is prepared, committed or aborted.
  *
- * <p>A primary can show a write that its synchronous standby has not received. A vote or a reply that relied on that write
- * would be false after a failover. Unless the database has confirmed the write to this instance, this class therefore
- * waits for the standby before it reports what it has read (rule P14).
+ * <p>A primary can show a write that its synchronous standby has not received. A vote or a reply that relied on that
+ * write would be false after a failover. Unless the database has confirmed the write to this instance, this class
+ * therefore waits for the standby before it reports what it has read (rule P14).
  */
 final class BranchFactReader {
 
@@ -77,15 +77,16 @@ final class BranchFactReader {
             Optional<List<Member>> preCommitRecord =
                     transaction.protocol().preCommits() ? database.records().known(transaction) : Optional.empty();
             if (prepared) {
-                // A prepare of another process needs no wait. Only the instance that has prepared a branch votes YES for
-                // it, and a Node.js or Python client reports its call only after a confirmed prepare.
+                // A prepare of another process needs no wait. Only the instance that has prepared a branch votes YES
+                // for it, and a Node.js or Python client reports its call only after a confirmed prepare.
                 awaitReplicationIf(prepareUnconfirmed || preCommitRecord.isPresent());
                 return storedState(preCommitRecord.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, preCommitRecord);
             }
             Optional<RecordedOutcome> row = database.records().row(transaction);
             if (row.isPresent()) {
                 awaitReplicationIf(!commitAcknowledged);
-                return storedState(row.get() == RecordedOutcome.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, preCommitRecord);
+                return storedState(
+                        row.get() == RecordedOutcome.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, preCommitRecord);
             }
             // The row may have been deleted as expired. Its horizon is stored before that, so it must be read last.
             return storedState(

@@ -138,7 +138,9 @@ public final class DatabaseWaits implements WaitSource {
         List<String> others = waitsBySession.keySet().stream()
                 .filter(session -> !ownSessions.contains(session))
                 .toList();
-        return heads(others, waitsBySession).stream().map(BlockedSession::blocker).collect(Collectors.toSet());
+        return heads(others, waitsBySession).stream()
+                .map(BlockedSession::blocker)
+                .collect(Collectors.toSet());
     }
 
     private static Blockers blockersOf(
@@ -173,8 +175,8 @@ public final class DatabaseWaits implements WaitSource {
         if (!withConnection.stream().allMatch(DatabaseWaits::isSlow)) {
             return List.of();
         }
-        Blockers blockers =
-                new Blockers(withConnection.stream().map(BranchPermit::transaction).toList(), List.of());
+        Blockers blockers = new Blockers(
+                withConnection.stream().map(BranchPermit::transaction).toList(), List.of());
         return admission.waitingHolders().stream()
                 .filter(DatabaseWaits::isSlow)
                 .map(waiter -> observation(new Sample(waiter), ObservedWait.Resource.CONNECTION, blockers))
@@ -194,7 +196,9 @@ public final class DatabaseWaits implements WaitSource {
                 reason -> cancel(sample, reason));
     }
 
-    /** Cancels the victim's wait. A statement is cancelled at the server only if its session is certainly the victim's. */
+    /**
+     * Cancels the victim's wait. A statement is cancelled at the server only if its session is certainly the victim's.
+     */
     private void cancel(Sample victim, AbortReason reason) {
         BranchPermit permit = victim.permit();
         permit.cancel(victim.activity(), reason);

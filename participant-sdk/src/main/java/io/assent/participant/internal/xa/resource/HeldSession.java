@@ -26,7 +26,8 @@ final class HeldSession {
         ACTIVE,
         /**
          * XA end has been called, which only H2 allows twice. The session stays until the branch is prepared, or until
-         * it is decided if the engine requires that, and after a failure until {@link XaBranch#readFacts} or a rollback.
+         * it is decided if the engine requires that, and after a failure until {@link XaBranch#readFacts} or a
+         * rollback.
          */
         ENDED
     }

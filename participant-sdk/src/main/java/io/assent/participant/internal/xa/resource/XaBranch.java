@@ -39,9 +39,9 @@ import org.springframework.transaction.annotation.Isolation;
  * database, because it may have been prepared elsewhere or before a restart. Without a session, the branch is completed
  * on a spare one.
  *
- * <p>A branch that writes first inserts its <i>branch row</i>. The row's key keeps a second opening of the branch out. If
- * the row has vanished before the prepare, the database has rolled back work. If it is visible to others, the branch has
- * committed.
+ * <p>Before a branch writes, it inserts its <i>branch row</i>. The row's key keeps a second opening of the branch out.
+ * If the row has vanished before the prepare, the database has rolled back work. If it is visible to others, the branch
+ * has committed.
  *
  * <p>If prepared branches outlive their connection, a session that has failed is closed before the stored state is
  * read. It can then have no further effect, and another session can complete the branch.
@@ -52,11 +52,13 @@ final class XaBranch implements ResourceBranch {
 
     private final BranchXid xid;
     private final XaDatabase database;
-    private final BranchFactReader facts;
+    private final BranchFactReader factReader;
     private final IsolationControl.Restart restarter = this::restartAt;
     private final HeldSession heldSession;
 
-    /** Why the latest operation has failed. It is only reported by {@link #objection()}, and never affects an operation. */
+    /**
+     * Why the latest operation has failed. It is only reported by {@link #objection()}, and never affects an operation.
+     */
     private @Nullable String objection;
 
     /** The deadline of the latest unit of work, which limits how long its statements wait for the database. */
@@ -66,7 +68,7 @@ final class XaBranch implements ResourceBranch {
         this.xid = xid;
         this.database = database;
         this.heldSession = new HeldSession(xid);
-        this.facts = new BranchFactReader(xid.transaction(), database);
+        this.factReader = new BranchFactReader(xid.transaction(), database);
     }
 
     @Override
@@ -170,7 +172,8 @@ final class XaBranch implements ResourceBranch {
         try {
             Connection connection = heldSession.require().connection();
             XaSession.of(connection).insertDeferredRow();
-            boolean intact = !heldSession.hasBranchRow() || database.records().isVisibleInBranch(connection, xid.transaction());
+            boolean intact =
+                    !heldSession.hasBranchRow() || database.records().isVisibleInBranch(connection, xid.transaction());
             return intact ? Optional.empty() : Optional.of(BuiltInDialect.DAMAGED);
         } catch (SQLException e) {
             LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
@@ -256,7 +259,7 @@ final class XaBranch implements ResourceBranch {
             return failPrepare(XaFailures.describe("XA end", e), e);
         }
         PrepareResult result = callXaPrepare(held);
-        facts.afterPrepare(result);
+        factReader.afterPrepare(result);
         return result;
     }
 
@@ -313,10 +316,11 @@ final class XaBranch implements ResourceBranch {
     public boolean commitPrepared() {
         BorrowedSession held = heldSession.current();
         if (held != null) {
-            return recordCommitResult(completeAndRelease(held, resource -> resource.commit(xid, /* onePhase= */ false)));
+            return recordCommitResult(
+                    completeAndRelease(held, resource -> resource.commit(xid, /* onePhase= */ false)));
         }
         boolean acknowledged = database.completeOnSpare(xid, spare -> spare.commit(xid, /* onePhase= */ false));
-        facts.afterCommit(acknowledged);
+        factReader.afterCommit(acknowledged);
         return acknowledged && !isBoundToConnection();
     }
 
@@ -368,7 +372,8 @@ final class XaBranch implements ResourceBranch {
             resource.rollback(xid);
         });
         if (failure.isPresent()) {
-            heldSession.discard(held); // The objection stays, because the failure that has led to the rollback says more.
+            // The objection stays, because the failure that has led to the rollback says more.
+            heldSession.discard(held);
         }
     }
 
@@ -401,17 +406,17 @@ final class XaBranch implements ResourceBranch {
     public FactsRead readFacts() {
         BorrowedSession held = heldSession.current();
         if (held == null) {
-            return facts.read();
+            return factReader.read();
         }
         if (database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
-            FactsRead read = facts.read();
+            FactsRead read = factReader.read();
             boolean absent = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
             if (!absent && held.session().isOpen()) {
                 return read;
             }
         }
         heldSession.discard(held);
-        return facts.read();
+        return factReader.read();
     }
 
     /**
@@ -421,12 +426,12 @@ final class XaBranch implements ResourceBranch {
     @Override
     public FactsRead readFactsAgain() {
         FactsRead read = readFacts();
-        return read.facts() == Facts.NONE && isBoundToConnection() ? facts.readIfEnded() : read;
+        return read.facts() == Facts.NONE && isBoundToConnection() ? factReader.readIfEnded() : read;
     }
 
     @Override
     public FoundPrepared foundPrepared() {
-        facts.confirmPrepare();
+        factReader.confirmPrepare();
         return ResourceBranch.super.foundPrepared();
     }
 

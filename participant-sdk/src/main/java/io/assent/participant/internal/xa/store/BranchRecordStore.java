@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  *       committed. Until the branch ends, it holds the lock on the row's key.
  *   <li>The <i>tombstone</i> (F3) records that the branch has aborted. It has the same primary key in the {@link
  *       BranchTable}, so a database holds at most one of the two.
- *   <li>The <i>pre-commit record</i> (F4) in {@code assent_known} is for three-phase commit. It records that the decision
- *       is known to be commit, and which members it covers.
+ *   <li>The <i>pre-commit record</i> (F4) in {@code assent_known} is for three-phase commit. It records that the
+ *       decision is known to be commit, and which members it covers.
  * </ul>
  *
  * <p>A <i>horizon</i> is the ID up to which the coordinators have forgotten their transactions. {@link DatabaseLedger}
@@ -275,8 +275,8 @@ public final class BranchRecordStore {
     }
 
     /**
-     * Returns the members in the pre-commit record, or an empty optional if there is no record. The list is empty if the
-     * members were unknown.
+     * Returns the members in the pre-commit record, or an empty optional if there is no record. The list is empty if
+     * the members were unknown.
      *
      * @throws SQLException if the row cannot be read at the moment
      */

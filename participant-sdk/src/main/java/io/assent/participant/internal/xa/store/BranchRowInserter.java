@@ -16,11 +16,12 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.Optional;
 
 /**
- * Inserts the branch row inside a branch for {@link BranchRecordStore}, and checks that the transaction has not expired.
+ * Inserts the branch row inside a branch for {@link BranchRecordStore}, and checks that the transaction has not
+ * expired.
  *
- * <p>A late call must not reopen a branch that has committed. Normally the existing row makes its insert fail, but the rows
- * up to the <i>horizon</i> are deleted. The horizon is stored before that deletion, so a check that follows the insert
- * always finds it (rule P7). The isolation level decides how this is done:
+ * <p>A late call must not reopen a branch that has committed. Normally the existing row makes its insert fail, but the
+ * rows up to the <i>horizon</i> are deleted. The horizon is stored before that deletion, so a check that follows the
+ * insert always finds it (rule P7). The isolation level decides how this is done:
  *
  * <ul>
  *   <li>If each statement sees the latest data, the check runs in the branch.

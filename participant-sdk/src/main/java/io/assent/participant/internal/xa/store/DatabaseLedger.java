@@ -25,18 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Ledger} that is stored in the key-value table {@code assent_meta} and cached in memory. It has these entries:
+ * A {@link Ledger} that is stored in the key-value table {@code assent_meta} and cached in memory. It has these
+ * entries:
  *
  * <ul>
- *   <li>{@code participant}: the ID of the participant to which the tables are <i>bound</i>, and which alone may use them.
+ *   <li>{@code participant}: the ID of the participant to which the tables are <i>bound</i>, and which alone may use
+ *       them.
  *   <li>{@code database-id}: a random value that distinguishes this database from others.
  *   <li>{@code incarnation:<incarnation>}: the identifier of a group of the participant's own coordinators.
  *   <li>{@code horizon:<incarnation>}: the ID up to which that group has forgotten its transactions.
  *   <li>{@code replica-marker}: a random value by which {@link ReplicaDetector} recognizes a replica.
  * </ul>
  *
- * <p>Other features can add entries. The static methods use the caller's connection, which may belong to a branch or lead
- * to another database. This class is thread-safe.
+ * <p>Other features can add entries. The static methods use the caller's connection, which may belong to a branch or
+ * lead to another database. This class is thread-safe.
  */
 public final class DatabaseLedger implements Ledger {
 
@@ -100,10 +102,11 @@ public final class DatabaseLedger implements Ledger {
             if (before != null && !connection.isClosed()) {
                 connection.rollback(before);
             }
+            // Engines disagree on the state for a missing table, so any failure counts as that unless it is transient.
             if (isTransient(e)) {
                 throw e;
             }
-            return Optional.empty(); // Engines disagree on the state for a missing table, so any other one counts as that.
+            return Optional.empty();
         }
     }
 
@@ -131,8 +134,8 @@ public final class DatabaseLedger implements Ledger {
                             + " service instead. If it is the same service, set assent.participant.id="
                             + bound + ".");
         }
-        databaseId = computeIfAbsent(
-                DATABASE_ID, () -> UUID.randomUUID().toString().substring(0, 8));
+        databaseId =
+                computeIfAbsent(DATABASE_ID, () -> UUID.randomUUID().toString().substring(0, 8));
     }
 
     @Override

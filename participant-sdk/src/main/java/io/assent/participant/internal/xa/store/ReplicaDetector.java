@@ -17,10 +17,12 @@ import org.jspecify.annotations.Nullable;
  * uncommitted changes of its own branch. There are two tests:
  *
  * <ul>
- *   <li>{@link #mayBeReplica} checks whether a connection sees the participant's tables. That is enough to reject a query.
- *   <li>{@link #examine} provides the proof that is needed to run the query on the primary instead, because the connection
- *       may also lead to a tenant's copy of the database. The proof is a random <i>marker</i> that is written to the primary
- *       and then appears on the connection. A server's identity proves nothing, because all physical copies share it.
+ *   <li>{@link #mayBeReplica} checks whether a connection sees the participant's tables. That is enough to reject a
+ *       query.
+ *   <li>{@link #examine} provides the proof that is needed to run the query on the primary instead, because the
+ *       connection may also lead to a tenant's copy of the database. The proof is a random <i>marker</i> that is
+ *       written to the primary and then appears on the connection. A server's identity proves nothing, because all
+ *       physical copies share it.
  * </ul>
  *
  * <p>This class is thread-safe.
@@ -105,8 +107,9 @@ public final class ReplicaDetector {
     }
 
     /**
-     * Returns the prefix of the table in which to look for the marker. On MariaDB and MySQL, the participant's prefix names
-     * the primary's database. A tenant's connection to the same server would find the marker there, and pass for a replica.
+     * Returns the prefix of the table in which to look for the marker. On MariaDB and MySQL, the participant's prefix
+     * names the primary's database. A tenant's connection to the same server would find the marker there, and pass for
+     * a replica.
      */
     private static String markerTablePrefix(Connection connection, TableLocation tables) throws SQLException {
         return isPostgres(connection) || tables.namespace().equals(Namespace.of(connection))

@@ -22,12 +22,12 @@ import org.springframework.jdbc.datasource.init.ScriptException;
 /**
  * Determines at startup which schema has a participant's tables. Every statement of the SDK then names that schema.
  *
- * <p>Two mistakes must be avoided. A second set of tables would hide the unfinished branches, saga steps and actions in the
- * first. Tables with the same participant ID in another schema may belong to another environment.
+ * <p>Two mistakes must be avoided. A second set of tables would hide the unfinished branches, saga steps and actions in
+ * the first. Tables with the same participant ID in another schema may belong to another environment.
  *
  * <p>The schema in {@code assent.participant.table-schema} takes precedence. Without it, and on an engine with a search
- * path, the path alone is not enough, because behind a transaction pooler it can differ for each transaction. This class
- * then searches all schemas for the participant's ID in {@code assent_meta}, and {@link #choose} decides.
+ * path, the path alone is not enough, because behind a transaction pooler it can differ for each transaction. This
+ * class then searches all schemas for the participant's ID in {@code assent_meta}, and {@link #choose} decides.
  */
 public final class TableLocator {
 
@@ -89,8 +89,8 @@ public final class TableLocator {
     }
 
     /**
-     * Returns the prefix for the names of the tables: the quoted schema that has them or should receive them, and a dot.
-     * The empty string stands for the connection's schema.
+     * Returns the prefix for the names of the tables: the quoted schema that has them or should receive them, and a
+     * dot. The empty string stands for the connection's schema.
      *
      * @throws StartupRefusedException if the participant has tables elsewhere
      */
@@ -99,9 +99,9 @@ public final class TableLocator {
     }
 
     /**
-     * Acts like {@link #locate()}, for an instance that may create the tables. If the schema depends on a search path, this
-     * method creates them and stores the participant's ID in one transaction, so that instances that start together agree
-     * on the schema.
+     * Acts like {@link #locate()}, for an instance that may create the tables. If the schema depends on a search path,
+     * this method creates them and stores the participant's ID in one transaction, so that instances that start
+     * together agree on the schema.
      */
     public String locateOrClaim() throws SQLException {
         SchemaCatalog schemas = catalog;
