@@ -131,9 +131,13 @@ final class Enlistment {
      */
     private FutureTask<BranchView> requestFor(Member branch) {
         Member unseen = branch.withWork(branch.token(), 0).withVote(null);
-        return requests.computeIfAbsent(
-                branch.participant(),
-                participant -> new FutureTask<>(() -> coordinators.enlist(transaction, unseen, requestDeadline())));
+        return requests.computeIfAbsent(branch.participant(), participant -> new FutureTask<>(() -> enlist(unseen)));
+    }
+
+    private BranchView enlist(Member branch) {
+        BranchView enlisted = coordinators.enlist(transaction, branch, requestDeadline());
+        LOG.debug("Branch enlisted: transaction={} participant={}", transaction, branch.participant());
+        return enlisted;
     }
 
     /** Runs the request unless another thread has started it, and returns its failure. Its own deadline limits the wait. */

@@ -33,14 +33,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * One transaction's branch in this instance, from its first use until it has committed or rolled back.
  *
  * <p>The pure state machine {@link ParticipantBranch} makes the protocol's decisions. The application, coordinators'
- * messages and recovery each give this class an event. {@link #perform} passes it to the state machine under the branch's
- * lock, and executes the resulting actions on the resource, which is the database.
+ * messages and recovery each give this class an event. {@link #perform} passes it to the state machine under the
+ * branch's lock, and executes the resulting actions on the resource, which is the database.
  *
  * <p>The application uses the branch in <i>units of work</i>, which are local transactions such as a {@code @Branch}
  * method, and between them in {@linkplain BranchRead reads}. They take turns. A unit runs without the lock, so messages
  * are accepted meanwhile, and the deadline can end a unit whose thread is stuck (rule P15).
  *
- * <p>The authoritative state is in the resource, so the registry <i>drops</i> this object as soon as it holds nothing else.
+ * <p>The authoritative state is in the resource, so the registry <i>drops</i> this object as soon as it holds nothing
+ * else.
  */
 public final class LiveBranch {
 
@@ -161,7 +162,9 @@ public final class LiveBranch {
     }
 
     private boolean hasOpenEarlyVote() {
-        return standing == Standing.VOTED_EARLY && isInDoubt() && !timers.deadline().isOver();
+        return standing == Standing.VOTED_EARLY
+                && isInDoubt()
+                && !timers.deadline().isOver();
     }
 
     /** The state machine records an explanation as soon as the branch must roll back. */
@@ -225,7 +228,8 @@ public final class LiveBranch {
      * Begins a unit of work, after waiting for any running unit to end.
      *
      * @return false if this branch has been dropped and must be looked up again
-     * @throws BranchRefusedException if the state machine rejects the work, or the deadline expires while another unit runs
+     * @throws BranchRefusedException if the state machine rejects the work, or the deadline expires while another unit
+     *     runs
      */
     boolean begin(WorkRequest request, Unit next) {
         return withLock(() -> {
@@ -422,11 +426,11 @@ public final class LiveBranch {
         BranchAction response = null;
         for (BranchEvent event = first; event != null; ) {
             BranchStep step = collaborators.readOnlyVotes().on(state, event, ParticipantBranch::on);
+            BranchLog.record(state, event, step);
             state = step.next();
             if (state.isInDoubt()) {
                 endedUnits.branchIsInDoubt();
             }
-            LOG.debug("transaction={} event={} step={}", transaction, event, step);
             event = null;
             for (BranchAction action : step.actions()) {
                 switch (action) {

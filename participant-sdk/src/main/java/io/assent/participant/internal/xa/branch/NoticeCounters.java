@@ -37,7 +37,7 @@ public final class NoticeCounters {
                     transaction,
                     participant,
                     advice);
-        } else {
+        } else if (LOG.isDebugEnabled()) {
             LOG.debug("notice={} transaction={} participant={}", notice, transaction, participant);
         }
     }
