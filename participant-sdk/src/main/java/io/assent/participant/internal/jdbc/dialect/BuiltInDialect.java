@@ -11,7 +11,7 @@ import org.springframework.transaction.annotation.Isolation;
 /** The engine-specific behavior of the SDK's own dialects that is not part of the public {@link Dialect}. */
 public interface BuiltInDialect {
 
-    /** The reason that is reported for a branch that fails its integrity check. */
+    /** The reason that is reported if the check before a prepare or commit finds that a branch has lost work. */
     String DAMAGED = "an error or a statement has rolled back or ended the branch's database transaction";
 
     /** Returns the behavior of the dialect. A third-party dialect gets the defaults. */
@@ -29,7 +29,10 @@ public interface BuiltInDialect {
         return null;
     }
 
-    /** Returns whether the catalog shows that the table is missing, which avoids an error in the logs. */
+    /**
+     * Returns true if the catalog shows that the table is missing, and false if it exists or the dialect cannot tell.
+     * Unlike a query of the table itself, this causes no error in the logs.
+     */
     default boolean lacksTable(Connection connection, String table) throws SQLException {
         return false;
     }
@@ -56,7 +59,10 @@ public interface BuiltInDialect {
         return Isolation.SERIALIZABLE;
     }
 
-    /** Returns whether to update a row with {@code ON CONFLICT}, because searches for rows conflict at SERIALIZABLE. */
+    /**
+     * Returns whether to update a saga step's row with {@code INSERT ... ON CONFLICT}. At SERIALIZABLE, an UPDATE's
+     * search for the row could conflict with other transactions.
+     */
     default boolean updatesByUpsert() {
         return false;
     }
@@ -81,12 +87,21 @@ public interface BuiltInDialect {
         return session.getConnection();
     }
 
-    /** Returns the XA interface of a session. */
+    /**
+     * Returns the XA interface of a session.
+     *
+     * @param driver the driver's own XA interface
+     * @param connection the session's connection, for a dialect that prepares with its own SQL
+     */
     default XAResource resource(XAResource driver, Connection connection) {
         return driver;
     }
 
-    /** Replaces a misleading error of a statement in a branch. */
+    /**
+     * Replaces a misleading error of a statement in a branch, and returns any other error as it is.
+     *
+     * @param firstError describes an earlier error in the branch, which may be the real cause
+     */
     default SQLException explain(SQLException failure, @Nullable String firstError) {
         return failure;
     }
@@ -96,7 +111,8 @@ public interface BuiltInDialect {
 
     /**
      * Returns the identity of the connection's server, if the driver cancels a statement by sending the session's number
-     * over a new connection. Otherwise returns null.
+     * over a new connection. Otherwise returns null. After a failover, that connection leads to another server, where
+     * the same number belongs to someone else's session.
      */
     default @Nullable String serverOf(Connection connection) throws SQLException {
         return null;

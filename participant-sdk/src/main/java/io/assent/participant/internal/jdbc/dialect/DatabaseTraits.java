@@ -18,8 +18,9 @@ import org.springframework.util.StringUtils;
  *
  * @param tablePrefix the schema of the participant's tables followed by a dot, or empty. The SDK's statements use it,
  *     so they are not affected by a schema that the application selects
- * @param intactQuery converts the query that selects 1 from a branch's row into one that also replaces {@link
- *     Dialect#hasUncommittedChanges} and does not affect the branch's isolation, or is null
+ * @param intactQuery builds the query that checks that a branch has lost no work (rule P10). It receives the query that
+ *     selects 1 from the branch's row in {@code assent_branch}. Its result must not affect the branch's isolation. If
+ *     it is null, the SDK calls {@link Dialect#hasUncommittedChanges} and reads that row
  * @param sessionSettings creates the object that restores the settings of a connection
  * @param commitsImplicitly tests whether one of the {@link SqlText#statements} may commit a branch although it is not
  *     {@code COMMIT}
@@ -67,6 +68,7 @@ public record DatabaseTraits(
                 return true;
             }
         }
+        // END is PostgreSQL's synonym of COMMIT. After a semicolon, it can instead close the body of a routine.
         return !statements.isEmpty() && statements.getFirst().getFirst().equals("END");
     }
 }

@@ -19,23 +19,37 @@ import java.util.concurrent.TimeoutException;
 /**
  * Decides which branch gets the next connection, so that the pools of services that call each other do not deadlock.
  *
- * <p>A transaction holds its connections while it asks for further ones. The more it holds, the earlier it is served,
- * and each of its first {@value #RESERVE} lets it exceed the limit by one. A transaction that opens up to three
- * branches in sequence can therefore wait only for transactions that are further ahead. Deadlock detection covers the
- * others.
+ * <p>A transaction keeps the connections of its branches while it opens another branch. If service A's pool is full of
+ * transactions that wait for service B, and B's pool of transactions that wait for A, none of them can continue. Two
+ * rules prevent that:
+ *
+ * <ul>
+ *   <li>The transaction with the most other branches is served first.
+ *   <li>A transaction may exceed the limit by one connection for each other branch, up to {@value #RESERVE}.
+ * </ul>
+ *
+ * <p>A transaction that opens up to three branches in sequence therefore waits only for transactions that are further
+ * ahead. Deadlock detection covers the others.
  *
  * <p>The queue has one entry for each waiting thread. This class is thread-safe.
  */
 public final class BranchAdmission {
 
+    /** The most connections by which branches can exceed the limit. */
     static final int RESERVE = 2;
 
+    /**
+     * A thread's wait for a connection.
+     *
+     * @param number the order of arrival
+     * @param result completes with empty when the permit is granted, or with the reason why the wait was cancelled
+     */
     private record Request(BranchPermit permit, long number, CompletableFuture<Optional<AbortReason>> result) {}
 
     private final int limit;
     private final Set<BranchPermit> granted = new LinkedHashSet<>();
     private final NavigableSet<Request> queue = new TreeSet<>(
-            Comparator.<Request>comparingInt(request -> -request.permit().depth())
+            Comparator.<Request>comparingInt(request -> -request.permit().otherBranches())
                     .thenComparingLong(Request::number));
     private long requests;
 
@@ -86,20 +100,22 @@ public final class BranchAdmission {
     }
 
     private void grantNext() {
-        while (!queue.isEmpty()
-                && granted.size()
-                        < limit + Math.min(RESERVE, queue.getFirst().permit().depth())) {
+        while (!queue.isEmpty() && hasRoomFor(queue.getFirst().permit())) {
             Request next = queue.removeFirst();
             granted.add(next.permit());
             next.result().complete(Optional.empty());
         }
     }
 
+    private boolean hasRoomFor(BranchPermit permit) {
+        return granted.size() < limit + Math.min(RESERVE, permit.otherBranches());
+    }
+
     public synchronized List<BranchPermit> granted() {
         return List.copyOf(granted);
     }
 
-    /** Returns the waiting branches whose transactions may hold something that others could wait for. */
+    /** Returns the waiting branches whose transactions may have other branches, and so can be in a deadlock. */
     public synchronized List<BranchPermit> waitingHolders() {
         return queue.stream()
                 .map(Request::permit)

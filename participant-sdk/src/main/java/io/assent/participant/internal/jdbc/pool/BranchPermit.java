@@ -9,10 +9,19 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A branch's claim on a connection of the pool, and the wait in which that branch may be blocked. Thread-safe. */
+/**
+ * A branch's claim on a connection of the pool, which {@link BranchAdmission} grants.
+ *
+ * <p>The permit is also the deadlock detector's view of the branch. The branch's thread encloses everything that can
+ * block in {@link #begin} and {@link #end}. The detector finds the branch's lock waits by its {@link #session}, and
+ * ends the wait of a victim with {@link #cancel}. This class is thread-safe.
+ */
 public final class BranchPermit {
 
-    /** One statement, or one wait for a connection or a file. Each is a new object. */
+    /**
+     * One statement, or one wait for a connection or a file. Each is a new object, so that a late {@link #cancel}
+     * cannot hit the next one.
+     */
     public static final class Activity {
         private final Consumer<AbortReason> interrupt;
         private final @Nullable TransactionContext context = TransactionContext.current();
@@ -22,7 +31,7 @@ public final class BranchPermit {
             this.interrupt = interrupt;
         }
 
-        /** Returns the holder of a lock that the database does not know, or null. */
+        /** Returns the transaction that this waits for outside the database, as for a file's lock, or null. */
         @Nullable
         public TransactionId blocker() {
             return blocker;
@@ -34,31 +43,36 @@ public final class BranchPermit {
     }
 
     private final TransactionId transaction;
-    private final int depth;
+    private final int otherBranches;
     private final long requestedAt = System.nanoTime();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable String session;
     private volatile boolean sessionConfirmed;
     private volatile @Nullable Activity activity;
 
-    /** Creates a permit. Its depth is the number of other branches that the transaction is known to have. */
-    public BranchPermit(TransactionId transaction, int depth) {
+    /**
+     * Creates a permit that has not been granted yet.
+     *
+     * @param otherBranches the number of other branches that the transaction is known to have
+     */
+    public BranchPermit(TransactionId transaction, int otherBranches) {
         this.transaction = transaction;
-        this.depth = depth;
+        this.otherBranches = otherBranches;
     }
 
     public TransactionId transaction() {
         return transaction;
     }
 
-    int depth() {
-        return depth;
+    int otherBranches() {
+        return otherBranches;
     }
 
-    /** A called service does not know the branches of concurrent calls. */
+    /** Also returns true in any called service, which does not know the branches that concurrent calls have opened. */
     boolean mayHaveOtherBranches() {
         Activity current = activity;
-        return depth > 0 || (current != null && current.context != null && !current.context.isInitiated());
+        boolean inCalledService = current != null && current.context != null && !current.context.isInitiated();
+        return otherBranches > 0 || inCalledService;
     }
 
     public long ageMillis() {
@@ -71,7 +85,10 @@ public final class BranchPermit {
         return session;
     }
 
-    /** Returns whether the session was read in the branch's own transaction, so that no pooler can have changed it. */
+    /**
+     * Returns whether the session's name was read in the branch's own transaction. Otherwise it may belong to someone
+     * else, because a pooler such as PgBouncer can give each transaction another session.
+     */
     public boolean isSessionConfirmed() {
         return sessionConfirmed;
     }
@@ -86,7 +103,11 @@ public final class BranchPermit {
         return activity;
     }
 
-    /** Begins an activity of this thread's transaction, which the action can make fail. */
+    /**
+     * Begins an activity of this thread's transaction.
+     *
+     * @param interrupt makes the activity fail. {@link #cancel} calls it on another thread
+     */
     public Activity begin(Consumer<AbortReason> interrupt) {
         Activity begun = new Activity(interrupt);
         activity = begun;
@@ -103,7 +124,7 @@ public final class BranchPermit {
         }
     }
 
-    /** Fails the activity and its transaction, unless it has ended. */
+    /** Interrupts the observed activity and marks its transaction rollback-only, unless that activity has ended. */
     public void cancel(@Nullable Activity observed, AbortReason reason) {
         lock.lock();
         try {
@@ -125,7 +146,8 @@ public final class BranchPermit {
 
     /**
      * Counts the transaction's branches elsewhere. To avoid deadlocks, a full pool serves transactions with more of them
-     * first. A caller of an earlier release names only the branches that wait for its call, hence the maximum.
+     * first. A caller of an earlier release does not list all open branches, but only those that wait for its call, so
+     * the longer list counts.
      */
     private static int countOtherBranches() {
         TransactionContext context = TransactionContext.current();

@@ -28,10 +28,8 @@ public final class DataSourceChain {
         DelegatingDataSource last = null;
         DataSource next = dataSource;
         for (int depth = 0; depth < MAX_DEPTH; depth++) {
-            // The target of a scoped proxy changes, so the proxy counts as the end of the chain.
             if (!(next instanceof DelegatingDataSource delegating)
-                    || (next instanceof Advised advised
-                            && !advised.getTargetSource().isStatic())
+                    || hasChangingTarget(next)
                     || delegating.getTargetDataSource() == null) {
                 break;
             }
@@ -39,6 +37,12 @@ public final class DataSourceChain {
             next = delegating.getTargetDataSource();
         }
         return last;
+    }
+
+    /** Recognizes a proxy such as that of a scoped bean, which counts as the end of the chain. */
+    private static boolean hasChangingTarget(DataSource dataSource) {
+        return dataSource instanceof Advised advised
+                && !advised.getTargetSource().isStatic();
     }
 
     /** Returns the data source behind all delegating ones. */
@@ -50,7 +54,7 @@ public final class DataSourceChain {
     /** Returns whether the data source, or one behind it, chooses among several databases. */
     public static boolean isRouting(DataSource dataSource) {
         DataSource end = end(dataSource);
-        // Other libraries have their own class for this, under the same name.
+        // The name is compared because other libraries have routing classes that do not extend Spring's.
         for (Class<?> type = AopProxyUtils.ultimateTargetClass(end); type != null; type = type.getSuperclass()) {
             if (type.getSimpleName().contains("RoutingDataSource")) {
                 return true;
@@ -71,7 +75,7 @@ public final class DataSourceChain {
         }
     }
 
-    /** Returns whether the class keeps another data source in a field, as a wrapper does. */
+    /** Returns whether the class wraps another data source in a field. An embedded database does not count. */
     public static boolean holdsDataSource(Class<?> type) {
         List<Field> found = new ArrayList<>();
         ReflectionUtils.doWithFields(

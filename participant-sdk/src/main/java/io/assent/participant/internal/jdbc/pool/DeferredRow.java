@@ -19,7 +19,12 @@ final class DeferredRow {
     /** The number of the last savepoint that precedes the row, or 0 until that has been inserted. */
     private int savepointsBefore;
 
-    /** The reinsert follows a rollback to a savepoint, by which time the branch already has a snapshot. */
+    /**
+     * Creates a pending row.
+     *
+     * @param insert inserts the row for the first time
+     * @param reinsert inserts the row again after a rollback to a savepoint, when the branch already has a snapshot
+     */
     DeferredRow(JdbcCall insert, JdbcCall reinsert) {
         this.pending = insert;
         this.reinsert = reinsert;

@@ -29,7 +29,9 @@ final class DriverXaDataSource extends AbstractDriverBasedDataSource implements 
     /**
      * The classes with which a database's own driver adds XA to a connection. The SDK does not depend on the drivers.
      *
-     * @param arguments returns the arguments of the XA connection's constructor
+     * @param connectionType the name of the driver's connection class or interface
+     * @param xaType the name of the driver's {@link XAConnection} class
+     * @param arguments returns the arguments of that class's constructor, which is selected by their number
      */
     private record XaAdapter(String connectionType, String xaType, Function<Connection, List<Object>> arguments) {
 
@@ -50,17 +52,18 @@ final class DriverXaDataSource extends AbstractDriverBasedDataSource implements 
             new XaAdapter(
                     "com.mysql.cj.jdbc.JdbcConnection",
                     "com.mysql.cj.jdbc.MysqlXAConnection",
-                    connection -> List.of(connection, false)),
+                    DriverXaDataSource::mySqlArguments),
             new XaAdapter(
-                    "org.h2.jdbc.JdbcConnection",
-                    "org.h2.jdbcx.JdbcXAConnection",
-                    connection -> List.of(
-                            BeanUtils.instantiateClass(load("org.h2.jdbcx.JdbcDataSourceFactory")), 0, connection)));
+                    "org.h2.jdbc.JdbcConnection", "org.h2.jdbcx.JdbcXAConnection", DriverXaDataSource::h2Arguments));
 
     private final Driver driver;
     private final Supplier<Credentials> credentials;
 
-    /** Creates the data source. The pool's driver properties override the defaults. */
+    /**
+     * Creates the data source.
+     *
+     * @param defaults the driver properties that apply unless the pool sets them
+     */
     DriverXaDataSource(Driver driver, PoolSettings pool, Map<String, String> defaults) {
         Properties properties = new Properties();
         properties.putAll(defaults);
@@ -69,6 +72,17 @@ final class DriverXaDataSource extends AbstractDriverBasedDataSource implements 
         this.driver = driver;
         setUrl(pool.url());
         this.credentials = pool.credentials();
+    }
+
+    private static List<Object> mySqlArguments(Connection connection) {
+        boolean logXaCommands = false;
+        return List.of(connection, logXaCommands);
+    }
+
+    private static List<Object> h2Arguments(Connection connection) {
+        Object factory = BeanUtils.instantiateClass(load("org.h2.jdbcx.JdbcDataSourceFactory"));
+        int traceId = 0;
+        return List.of(factory, traceId, connection);
     }
 
     private static Class<?> load(String name) {

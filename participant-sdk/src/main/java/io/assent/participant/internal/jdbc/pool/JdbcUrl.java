@@ -29,29 +29,35 @@ final class JdbcUrl {
     /**
      * Adds the properties to the URL, and disables an option that is meant for another transaction manager.
      *
-     * @param type the class name of the XA data source, because each driver parses URLs differently
+     * @param xaType the class name of the XA data source, because each driver parses URLs differently
      */
-    static String withProperties(String url, Properties properties, String type) {
-        StringBuilder all = new StringBuilder(url);
+    static String withProperties(String url, Properties properties, String xaType) {
+        // If both specify a value, MySQL's driver prefers the property and the other drivers prefer the URL.
+        boolean propertyWins = xaType.startsWith("com.mysql.");
+        StringBuilder merged = new StringBuilder(url);
         for (String name : properties.stringPropertyNames()) {
-            if (DRUID_SETTING.matcher(name).lookingAt()) {
+            if (DRUID_SETTING.matcher(name).lookingAt() || (!propertyWins && hasParameter(url, name))) {
                 continue;
             }
-            // If both specify a value, MySQL's driver prefers the property and the other drivers prefer the URL.
-            if (type.startsWith("com.mysql.") || !hasParameter(url, name)) {
-                String value = properties.getProperty(name);
-                if (url.startsWith(H2)) {
-                    all.append(';')
-                            .append(name.toUpperCase(Locale.ROOT))
-                            .append('=')
-                            .append(value.replace("\\", "\\\\").replace(";", "\\;"));
-                } else {
-                    all.append(all.indexOf("?") < 0 ? '?' : '&').append(name).append('=');
-                    all.append(type.startsWith("org.mariadb.") ? value : URLEncoder.encode(value, UTF_8));
-                }
+            String value = properties.getProperty(name);
+            if (url.startsWith(H2)) {
+                appendH2Setting(merged, name, value);
+            } else {
+                appendQueryParameter(merged, name, value, xaType);
             }
         }
-        return PINNING.matcher(all).replaceAll("$1=false");
+        return PINNING.matcher(merged).replaceAll("$1=false");
+    }
+
+    private static void appendH2Setting(StringBuilder url, String name, String value) {
+        String escaped = value.replace("\\", "\\\\").replace(";", "\\;");
+        url.append(';').append(name.toUpperCase(Locale.ROOT)).append('=').append(escaped);
+    }
+
+    private static void appendQueryParameter(StringBuilder url, String name, String value, String xaType) {
+        boolean driverDecodes = !xaType.startsWith("org.mariadb.");
+        url.append(url.indexOf("?") < 0 ? '?' : '&').append(name).append('=');
+        url.append(driverDecodes ? URLEncoder.encode(value, UTF_8) : value);
     }
 
     private static boolean hasParameter(String url, String name) {

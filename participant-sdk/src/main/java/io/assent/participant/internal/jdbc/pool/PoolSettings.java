@@ -29,7 +29,7 @@ import org.springframework.util.ReflectionUtils;
  * @param size the default number of connections for branches
  * @param maxWait how long to wait for a free connection
  * @param initSql statements for every new connection, in addition to those that {@code copy} configures
- * @param copy copies the session, validation and lifetime settings
+ * @param copy copies the session, validation and lifetime settings to the configuration of the SDK's pool
  */
 public record PoolSettings(
         @Nullable String url,
@@ -45,9 +45,9 @@ public record PoolSettings(
     static final Duration DEFAULT_WAIT = Duration.ofSeconds(30);
 
     /** The settings of a data source whose configuration the SDK cannot read. */
-    static final PoolSettings UNKNOWN = of(null, null, new Properties(), () -> new Credentials(null, null));
+    static final PoolSettings UNKNOWN = withDefaults(null, null, new Properties(), () -> new Credentials(null, null));
 
-    private static PoolSettings of(
+    private static PoolSettings withDefaults(
             @Nullable String url, @Nullable String driver, Properties properties, Supplier<Credentials> credentials) {
         return new PoolSettings(
                 url, driver, properties, credentials, DEFAULT_SIZE, DEFAULT_WAIT, List.of(), config -> {});
@@ -63,21 +63,24 @@ public record PoolSettings(
         if (other != null) {
             return other;
         }
-        return dataSource instanceof AbstractDriverBasedDataSource plain
-                ? of(
-                        plain.getUrl(),
-                        null,
-                        Objects.requireNonNullElseGet(plain.getConnectionProperties(), Properties::new),
-                        () -> new Credentials(plain.getUsername(), plain.getPassword()))
-                : UNKNOWN;
+        return dataSource instanceof AbstractDriverBasedDataSource unpooled ? ofUnpooled(unpooled) : UNKNOWN;
+    }
+
+    private static PoolSettings ofUnpooled(AbstractDriverBasedDataSource dataSource) {
+        return withDefaults(
+                dataSource.getUrl(),
+                null,
+                Objects.requireNonNullElseGet(dataSource.getConnectionProperties(), Properties::new),
+                () -> new Credentials(dataSource.getUsername(), dataSource.getPassword()));
     }
 
     /** Returns whether both pools are known to open the same kind of session in the same database. */
     public boolean connectsLike(PoolSettings other) {
-        return url != null && url.equals(other.url) && session().equals(other.session());
+        return url != null && url.equals(other.url) && sessionSettings().equals(other.sessionSettings());
     }
 
-    private List<@Nullable Object> session() {
+    /** Lists the settings that shape a new session. Some can be read only by copying them to a configuration. */
+    private List<@Nullable Object> sessionSettings() {
         HikariConfig config = newConfig("assent-comparison");
         copy.accept(config);
         return Arrays.<@Nullable Object>asList(
@@ -119,23 +122,27 @@ public record PoolSettings(
                 });
     }
 
-    /** Uses the same sources as HikariCP, in the same order. */
+    /**
+     * Reads the login from the same sources as HikariCP, in the same order. This needs reflection, because an
+     * application on Spring Boot 3.5 may have a version of HikariCP that lacks some of them.
+     */
     private static Credentials currentCredentials(HikariDataSource pool) {
-        // Providers exist since HikariCP 7, which an application on Spring Boot 3.5 may or may not use.
-        Method getter = ClassUtils.getMethodIfAvailable(HikariDataSource.class, "getCredentialsProvider");
-        Object provider = getter == null ? null : ReflectionUtils.invokeMethod(getter, pool);
-        if (getter != null && provider != null) {
-            Method credentials = ClassUtils.getMethod(getter.getReturnType(), "getCredentials");
-            return invoke(credentials, provider);
+        // Providers exist since HikariCP 7.
+        Method getProvider = ClassUtils.getMethodIfAvailable(HikariDataSource.class, "getCredentialsProvider");
+        Object provider = getProvider == null ? null : ReflectionUtils.invokeMethod(getProvider, pool);
+        if (getProvider != null && provider != null) {
+            return readCredentials(ClassUtils.getMethod(getProvider.getReturnType(), "getCredentials"), provider);
         }
         // Before HikariCP 6, the user and the password could only be read separately.
-        Method pair = ClassUtils.getMethodIfAvailable(HikariDataSource.class, "getCredentials");
-        return pair == null || Boolean.getBoolean("com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
+        Method getCredentials = ClassUtils.getMethodIfAvailable(HikariDataSource.class, "getCredentials");
+        return getCredentials == null
+                        || Boolean.getBoolean("com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
                 ? new Credentials(pool.getUsername(), pool.getPassword())
-                : invoke(pair, pool);
+                : readCredentials(getCredentials, pool);
     }
 
-    private static Credentials invoke(Method getter, Object source) {
+    /** Calls a getter that returns HikariCP's own {@code Credentials}, and converts the result. */
+    private static Credentials readCredentials(Method getter, Object source) {
         BeanWrapper result = new BeanWrapperImpl(Objects.requireNonNull(ReflectionUtils.invokeMethod(getter, source)));
         return new Credentials(
                 (String) result.getPropertyValue("username"), (String) result.getPropertyValue("password"));

@@ -24,7 +24,10 @@ import org.springframework.boot.context.properties.source.MapConfigurationProper
 import org.springframework.boot.jdbc.DatabaseDriver;
 import org.springframework.util.ClassUtils;
 
-/** Builds the XA data source of the database behind the application's pool. */
+/**
+ * Builds the XA data source of the database behind the application's pool. That is normally the driver's own class. For
+ * PostgreSQL, and for a driver that wraps another one, it is a {@link DriverXaDataSource}.
+ */
 public final class XaDataSourceFactory {
 
     private static final Logger LOG = LoggerFactory.getLogger(XaDataSourceFactory.class);
@@ -47,7 +50,7 @@ public final class XaDataSourceFactory {
                     "it is not a HikariCP, Druid, Tomcat JDBC or DBCP2 pool with a JDBC URL",
                     "Use one of these pools with spring.datasource.url.");
         }
-        String type = typeFor(pool.driver(), url);
+        String type = xaClassName(pool.driver(), url);
         if (type == null) {
             XADataSource wrapping = throughWrappingDriver(pool, url, name);
             return () -> wrapping;
@@ -106,22 +109,24 @@ public final class XaDataSourceFactory {
     }
 
     /**
-     * Returns the XA data source class, preferring that of the pool's driver. The MariaDB and MySQL drivers can stand
-     * in for each other, so the URL alone does not decide.
+     * Returns the name of the XA data source class, or null if none is known. It prefers that of the pool's driver,
+     * because the MariaDB and MySQL drivers can stand in for each other, so the URL alone does not decide.
      */
-    private static @Nullable String typeFor(@Nullable String driver, String url) {
-        DatabaseDriver ofPool = Arrays.stream(DatabaseDriver.values())
+    private static @Nullable String xaClassName(@Nullable String driver, String url) {
+        DatabaseDriver byClass = Arrays.stream(DatabaseDriver.values())
                 .filter(known -> driver != null && driver.equals(known.getDriverClassName()))
                 .findFirst()
                 .orElse(DatabaseDriver.UNKNOWN);
-        DatabaseDriver substitute = url.contains("permitMysqlScheme") ? DatabaseDriver.MARIADB : DatabaseDriver.UNKNOWN;
-        return Stream.of(ofPool, substitute, DatabaseDriver.fromJdbcUrl(url))
+        // With this option, MariaDB's driver accepts a URL that starts with jdbc:mysql.
+        DatabaseDriver byOption = url.contains("permitMysqlScheme") ? DatabaseDriver.MARIADB : DatabaseDriver.UNKNOWN;
+        return Stream.of(byClass, byOption, DatabaseDriver.fromJdbcUrl(url))
                 .map(DatabaseDriver::getXaDataSourceClassName)
                 .filter(type -> type != null && ClassUtils.isPresent(type, null))
                 .findFirst()
                 .orElse(null);
     }
 
+    /** Sets the URL and the login as bean properties, because {@link XADataSource} has no setters for them. */
     private static void bind(XADataSource target, String url, Credentials credentials) {
         MapConfigurationPropertySource source = new MapConfigurationPropertySource();
         source.put("url", url);

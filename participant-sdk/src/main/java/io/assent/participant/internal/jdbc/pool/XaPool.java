@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The participant's pool of XA sessions, separate from the application's pool.
  *
- * <p>In addition to the sessions for branches, it has {@value #SPARES} for recovery and the participant's tables.
- * {@link BranchAdmission} lends only some of them to branches, so decisions can be applied even while all branches
- * are waiting for one.
+ * <p>Besides the sessions for branches, it has {@value #SPARES} spares for recovery and the participant's tables.
+ * {@link BranchAdmission} lets branches take at most {@value BranchAdmission#RESERVE} of the spares, so decisions can
+ * be applied even while branches are waiting for a session.
  */
 public final class XaPool implements AutoCloseable {
 
@@ -35,7 +35,15 @@ public final class XaPool implements AutoCloseable {
     private final int branches;
     private final AtomicInteger borrowed = new AtomicInteger();
 
-    /** Creates a pool that connects on demand. The timeout limits XA calls and the SDK's own statements. */
+    /**
+     * Creates a pool that opens its first connection on demand.
+     *
+     * @param xaDataSource called for every new connection, so that it can use the current credentials
+     * @param name the name in logs and metrics
+     * @param branches how many branches may have a session at once, 1 or more
+     * @param settings the settings of the application's pool
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     */
     public XaPool(
             Supplier<XADataSource> xaDataSource,
             Dialect dialect,
@@ -109,14 +117,14 @@ public final class XaPool implements AutoCloseable {
         }
     }
 
-    private BorrowedSession take(Runnable released) throws SQLException {
+    private BorrowedSession take(Runnable afterReturn) throws SQLException {
         Connection connection = pool.getConnection();
         borrowed.incrementAndGet();
         return new BorrowedSession(
-                connection, XaSession.of(connection), reusable -> end(connection, reusable, released));
+                connection, XaSession.of(connection), reusable -> giveBack(connection, reusable, afterReturn));
     }
 
-    private void end(Connection connection, boolean reusable, Runnable released) {
+    private void giveBack(Connection connection, boolean reusable, Runnable afterReturn) {
         try {
             if (reusable) {
                 connection.close();
@@ -127,13 +135,13 @@ public final class XaPool implements AutoCloseable {
             LOG.debug("Discarded a connection that could not be returned to the pool", e);
         } finally {
             borrowed.decrementAndGet();
-            released.run();
+            afterReturn.run();
         }
     }
 
     /**
      * Closes the pool, unless closing would roll back prepared branches and a session is still borrowed. The pool then
-     * stays open, because the end of the process leaves those branches prepared (section 1.8).
+     * stays open, because the end of the process leaves those branches prepared.
      */
     @Override
     public void close() {

@@ -6,10 +6,8 @@ import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.CheckingResource;
 import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -23,10 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pooled XA connection, with a JDBC proxy that protects its branch.
+ * One pooled XA connection, which serves one branch at a time.
  *
- * <p>While a branch is associated, no call on the {@link #connection} ends it. While the session must keep a prepared
- * branch, no call closes the connection, even if the pool tries to (rule P8).
+ * <p>A branch calls {@link #assignTo} and {@link #begin}, runs its statements on the {@link #connection}, and then
+ * calls {@link #end} and {@link #prepare}. Returning the session to the pool calls {@link #endBranch}.
+ *
+ * <p>The connection is a proxy, which a {@link SessionConnectionHandler} implements. While a branch is associated, no
+ * call on it ends the branch. While the session must keep a prepared branch, no call closes it, even if the pool tries
+ * to, because H2 would roll that branch back (rule P8).
+ *
+ * <p>A <em>branch's row</em> is the row that the branch inserts into {@code assent_branch}. If it is still there at
+ * prepare, no error has rolled back the branch's work unnoticed (rule P10).
  */
 public final class XaSession {
 
@@ -34,8 +39,6 @@ public final class XaSession {
 
     private final XAConnection xaConnection;
     private final Dialect dialect;
-
-    /** Opens further connections to the session's address, outside the pool. */
     private final DataSource origin;
 
     /** The dialect's operations that are not part of the public interface. */
@@ -46,8 +49,10 @@ public final class XaSession {
     /** The driver's connection. */
     private final Connection physical;
 
-    /** The proxy around the {@link #physical}, whose calls go to {@link #invoke}. */
+    /** The proxy around the {@link #physical}, whose calls go to the {@link #handler}. */
     private final Connection connection;
+
+    private final SessionConnectionHandler handler;
 
     private final CloseGuard closeGuard = new CloseGuard(this::closeConnection);
     private final NetworkTimeout networkTimeout;
@@ -64,7 +69,7 @@ public final class XaSession {
     /** The database's own ID of this session, by which it reports lock waits. Read for the first branch. */
     private @Nullable String id;
 
-    /** The session's server, if the driver could send a cancellation to another. Read for the first branch. */
+    /** The identity of the session's server for {@link #canCancel}, or null if none is compared. Read with the ID. */
     private volatile @Nullable String server;
 
     /** Whether the driver's {@code abort} also ends the session by its number, as MariaDB's does. */
@@ -76,22 +81,21 @@ public final class XaSession {
     /** Null unless the latest branch has postponed the insert of its row. */
     private @Nullable DeferredRow deferredRow;
 
-    /** Replaces the query for the latest branch's row at prepare, if the dialect knows a cheaper proof. */
+    /** The condition of {@link #proveIntactBy} for the latest branch, or null. */
     private @Nullable String intactCondition;
 
-    /** Whether a unit of the branch has selected a tenant without using it. {@code TenantSelection} has the rule. */
+    /** See {@link #hasUnusedSelection}. {@code TenantSelection} keeps it here, because it outlasts a unit of work. */
     private boolean unusedSelection;
 
     /** Whether the database has ended the work of the latest branch, which can then only roll back. */
     private volatile boolean endedByDatabase;
 
-    /** The number of the last savepoint. */
-    private int savepoints;
-
-    /** The session's cached isolation level, or {@link Connection#TRANSACTION_NONE} if it is unknown. */
-    private int isolation = Connection.TRANSACTION_NONE;
-
-    /** Takes over the XA connection. The timeout limits XA calls and the SDK's own statements. */
+    /**
+     * Takes over the XA connection.
+     *
+     * @param origin opens further connections to the same address, outside the pool
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     */
     XaSession(XAConnection xaConnection, DataSource origin, Dialect dialect, Duration timeout) throws SQLException {
         this.xaConnection = xaConnection;
         this.origin = origin;
@@ -101,7 +105,8 @@ public final class XaSession {
         this.physical = engine.connectionOf(xaConnection);
         this.resource = engine.resource(
                 driver, xaConnection instanceof WrappedXaConnection wrapped ? wrapped.direct() : physical);
-        this.connection = JdbcProxies.of(Connection.class, physical, this::invoke);
+        this.handler = new SessionConnectionHandler(this, physical, dialect);
+        this.connection = JdbcProxies.of(Connection.class, physical, handler);
         this.networkTimeout = new NetworkTimeout(physical, timeout);
     }
 
@@ -168,7 +173,11 @@ public final class XaSession {
         intactCondition = null;
     }
 
-    /** Records that the branch has been rolled back in order to {@link #begin} again, so that its level may change. */
+    boolean isInBranch() {
+        return inBranch;
+    }
+
+    /** Records that the branch has been rolled back in order to {@link #begin} again at another isolation level. */
     public void leaveForRestart() {
         inBranch = false;
     }
@@ -185,7 +194,14 @@ public final class XaSession {
     /** Inserts the branch's row if that is pending. It must precede the first query and action, and the prepare. */
     public void insertDeferredRow() throws SQLException {
         if (deferredRow != null && inBranch) {
-            deferredRow.insert(savepoints);
+            deferredRow.insert(handler.latestSavepoint());
+        }
+    }
+
+    /** Inserts a deferred row again if the rollback to this savepoint has removed it. */
+    void rolledBackTo(BranchSavepoint savepoint) throws SQLException {
+        if (deferredRow != null) {
+            deferredRow.rolledBackTo(savepoint, handler.latestSavepoint());
         }
     }
 
@@ -198,7 +214,8 @@ public final class XaSession {
 
     /** Calls XA end, unless a rollback follows and the database would reject the call, which the driver logs. */
     public void end(Xid branch, int flag) throws XAException {
-        if (flag != XAResource.TMFAIL || !endedByDatabase) {
+        boolean wouldBeRejected = flag == XAResource.TMFAIL && endedByDatabase;
+        if (!wouldBeRejected) {
             resource().end(branch, flag);
         }
     }
@@ -208,12 +225,20 @@ public final class XaSession {
         return resource instanceof CheckingResource;
     }
 
-    /** Sets an SQL condition that holds for as long as the branch has its row, and takes less planning than a query. */
+    /**
+     * Replaces the query for the branch's row in {@link #prepare} with a cheaper check.
+     *
+     * @param condition an SQL condition that holds for as long as the branch has its row
+     */
     public void proveIntactBy(String condition) {
         intactCondition = condition;
     }
 
-    /** Calls XA prepare, with the query if the resource {@linkplain #checksAtPrepare can run it}. */
+    /**
+     * Calls XA prepare. If the resource {@linkplain #checksAtPrepare can}, it first checks that the branch has its row.
+     *
+     * @param rowQuery returns the query that finds the branch's row
+     */
     public int prepare(Xid branch, Supplier<String> rowQuery) throws XAException {
         return resource() instanceof CheckingResource checking
                 ? checking.prepareIfIntact(
@@ -286,6 +311,11 @@ public final class XaSession {
         }
     }
 
+    /** Closes the physical connection as soon as that loses no prepared branch. */
+    void requestClose() {
+        closeGuard.requestClose();
+    }
+
     /** Closes the physical connection unconditionally. On H2, this rolls back even a prepared branch. */
     public void terminate() {
         closeGuard.closeNow();
@@ -297,8 +327,8 @@ public final class XaSession {
         if (canCancel()) {
             closeQuietly(() -> engine.disconnect(physical));
         } else if (!abortSendsKill) {
-            closeQuietly(
-                    () -> physical.abort(Runnable::run)); // MySQL's driver would not close before the statement ends.
+            // No KILL may be sent. MySQL's driver aborts without one, whereas its close would wait for the statement.
+            closeQuietly(() -> physical.abort(Runnable::run));
         }
         terminate();
     }
@@ -337,84 +367,5 @@ public final class XaSession {
         } catch (SQLException | RuntimeException e) {
             LOG.debug("A step in closing an XA connection failed", e);
         }
-    }
-
-    private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-        boolean asksForSession = args != null && args[0] == XaSession.class;
-        // A savepoint is set again after a restart.
-        if (!asksForSession
-                && IsolationControl.isUse(method)
-                && !method.getName().equals("setSavepoint")) {
-            isolationControl.markUsed();
-        }
-        return switch (method.getName()) {
-            case "close", "abort" -> {
-                closeGuard.requestClose();
-                yield null;
-            }
-            case "unwrap" -> asksForSession ? this : forward(method, args);
-            case "isWrapperFor" -> asksForSession ? (Object) true : forward(method, args);
-            case "getMetaData" -> isolationControl.observe(forward(method, args));
-            case "getAutoCommit" -> {
-                restoreAutoCommit();
-                yield inBranch ? false : forward(method, args);
-            }
-            case "createStatement", "prepareStatement" -> {
-                restoreAutoCommit();
-                yield forward(method, args);
-            }
-            case "commit", "setAutoCommit", "setReadOnly" -> inBranch ? null : forward(method, args);
-            case "setSavepoint" -> inBranch ? setSavepoint(args) : forward(method, args);
-            case "rollback" -> inBranch ? rollBackTo(args) : forward(method, args);
-            case "releaseSavepoint" -> inBranch ? release(args) : forward(method, args);
-            case "getTransactionIsolation" -> isolation();
-            case "setTransactionIsolation" -> {
-                // On H2 this would commit what the branch has done so far.
-                if (inBranch) {
-                    throw new SQLException("The isolation level of an open branch cannot be changed");
-                }
-                isolation = Connection.TRANSACTION_NONE;
-                yield forward(method, args);
-            }
-            default -> forward(method, args);
-        };
-    }
-
-    /** Returns the isolation level from a cache, because it is queried for every branch and costs a round trip. */
-    private int isolation() throws SQLException {
-        if (isolation == Connection.TRANSACTION_NONE) {
-            isolation = physical.getTransactionIsolation();
-        }
-        return isolation;
-    }
-
-    private Savepoint setSavepoint(Object @Nullable [] args) throws SQLException {
-        savepoints++;
-        BranchSavepoint savepoint = new BranchSavepoint(
-                savepoints, "assent_savepoint_" + savepoints, args == null ? null : (String) args[0]);
-        isolationControl.runRepeatably(() -> dialect.setSavepoint(physical, savepoint.identifier()));
-        return savepoint;
-    }
-
-    /** Rolls back to a savepoint. A full rollback is ignored, because only the decision may end the branch. */
-    private @Nullable Object rollBackTo(Object @Nullable [] args) throws SQLException {
-        if (args != null) {
-            BranchSavepoint savepoint = BranchSavepoint.of(args[0]);
-            dialect.rollBackTo(physical, savepoint.identifier());
-            if (deferredRow != null) {
-                deferredRow.rolledBackTo(savepoint, savepoints);
-            }
-        }
-        return null;
-    }
-
-    private @Nullable Object release(Object @Nullable [] args) throws SQLException {
-        dialect.releaseSavepoint(
-                physical, BranchSavepoint.of(Objects.requireNonNull(args)[0]).identifier());
-        return null;
-    }
-
-    private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {
-        return JdbcProxies.forward(physical, method, args);
     }
 }

@@ -21,7 +21,13 @@ final class XaSessionSource extends AbstractDataSource {
     private final Duration timeout;
     private volatile int loginTimeout;
 
-    /** Obtains the XA data source for every new connection, so that it has the current credentials. */
+    /**
+     * Creates the source.
+     *
+     * @param xaDataSource called for every new connection, so that it can use the current credentials
+     * @param initSql the statements to run on every new connection
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     */
     XaSessionSource(Supplier<XADataSource> xaDataSource, Dialect dialect, List<String> initSql, Duration timeout) {
         this.xaDataSource = xaDataSource;
         this.dialect = dialect;

@@ -30,7 +30,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
 
     private static final Logger LOG = LoggerFactory.getLogger(H2Dialect.class);
 
-    private static final Pattern DELAYED =
+    private static final Pattern WRITE_DELAY_IN_URL =
             Pattern.compile(";\\s*WRITE_DELAY\\s*=\\s*0*[1-9]", Pattern.CASE_INSENSITIVE);
 
     private static final int DUPLICATE_KEY = 23505;
@@ -54,7 +54,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         return "H2".equals(database.getDatabaseProductName());
     }
 
-    /** Disables the write delay, with which a killed process can lose an acknowledged commit (section 1.8). */
+    /** Disables the write delay, with which a killed process can lose an acknowledged commit. */
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
         if (connection.getMetaData().getDatabaseProductVersion().startsWith("2.5.252")) {
@@ -65,11 +65,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SET WRITE_DELAY 0");
         } catch (SQLException e) {
-            if (Sql.number(
-                            connection,
-                            "SELECT CAST(SETTING_VALUE AS INTEGER) FROM INFORMATION_SCHEMA.SETTINGS"
-                                    + " WHERE SETTING_NAME = 'WRITE_DELAY'")
-                    != 0) {
+            if (writeDelay(connection) != 0) {
                 throw new StartupRefusedException(
                         "H2 acknowledges commits before they are durable, and the database user is not"
                                 + " permitted to change that ("
@@ -80,10 +76,17 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         }
     }
 
+    private static long writeDelay(Connection connection) throws SQLException {
+        return Sql.number(
+                connection,
+                "SELECT CAST(SETTING_VALUE AS INTEGER) FROM INFORMATION_SCHEMA.SETTINGS"
+                        + " WHERE SETTING_NAME = 'WRITE_DELAY'");
+    }
+
     /** Rejects a write delay in the URL, which H2 would reapply to the whole database with every new connection. */
     @Override
     public void checkUrl(String url) {
-        if (DELAYED.matcher(url).find()) {
+        if (WRITE_DELAY_IN_URL.matcher(url).find()) {
             throw new StartupRefusedException(
                     "The database URL sets WRITE_DELAY, which makes H2 acknowledge commits before they are durable.",
                     "Remove ;WRITE_DELAY=... from the URL, or set it to 0.");
@@ -101,7 +104,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         }
     }
 
-    /** Closing a connection with a prepared branch rolls the branch back silently (section 1.8). */
+    /** Closing a connection with a prepared branch rolls the branch back silently. */
     @Override
     public Prepared prepared() {
         return Prepared.LOST_WITH_CONNECTION;
@@ -119,8 +122,8 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         try {
             Sql.execute(connection, insert, values);
         } finally {
-            Sql.execute(
-                    connection, "SET LOCK_TIMEOUT " + previous); // The session goes back to its pool after an error.
+            // The session goes back to its pool after an error.
+            Sql.execute(connection, "SET LOCK_TIMEOUT " + previous);
         }
     }
 
@@ -143,9 +146,10 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     /**
      * Lists the prepared branches, and rolls back any entry that has the XID of a branch that has already ended.
      *
-     * <p>A branch's row is not visible until the branch has ended, so an entry whose row is visible cannot be that
-     * branch. H2 retains the name of a branch that it completed after a restart. After the next crash, it lists under
-     * that name whichever transaction was in flight in the same slot, although that work never voted.
+     * <p>H2 retains the name of a branch that it completed after a restart. After the next crash, it lists under that
+     * name whichever transaction was in flight in the same slot. Committing that entry would commit work that never
+     * voted. Such an entry is recognized by the branch's row in {@code assent_branch}, which becomes visible only when
+     * the real branch has ended.
      */
     @Override
     public List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
@@ -160,7 +164,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         if (completed.isEmpty()) {
             return listed;
         }
-        // A branch may have ended between the listing and the check of its row.
+        // A real branch may have ended between the listing and the check of its row. It is no longer listed now.
         List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
         for (Xid branch : completed) {
             listed.remove(branch);

@@ -74,8 +74,16 @@ final class H2Guard implements DatabaseGuard {
         return SqlEffect.of(sql) == SqlEffect.READS;
     }
 
+    /** Returns whether H2 would commit changes at the end of this call, without the lock. */
+    private static boolean mayAutoCommitChanges(Connection connection, Call call) throws SQLException {
+        if (call.addsToBatch() || !connection.getAutoCommit()) {
+            return false;
+        }
+        return call.executesBatch() || !isRead(call.sql());
+    }
+
     private @Nullable Object onStatement(Connection connection, Call call) throws Throwable {
-        if (call.addsToBatch() || !connection.getAutoCommit() || (!call.executesBatch() && isRead(call.sql()))) {
+        if (!mayAutoCommitChanges(connection, call)) {
             return call.proceed();
         }
         connection.setAutoCommit(false);

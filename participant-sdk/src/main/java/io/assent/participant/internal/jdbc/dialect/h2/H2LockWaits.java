@@ -40,9 +40,10 @@ final class H2LockWaits implements LockWaits {
     }
 
     /**
-     * Only an interrupt ends a wait for a row, and an interrupt during file access closes the database. The thread
-     * waits on the monitor of the blocking transaction, so it cannot leave that wait while this method holds the
-     * monitor.
+     * Interrupts the thread if it waits for a row, because nothing else ends that wait.
+     *
+     * <p>An interrupt at any other moment could hit a file access, which closes the database. The thread waits on the
+     * monitor of the blocking transaction, so this method holds that monitor to keep it there until it is interrupted.
      */
     @Override
     public void wake(Connection connection, Thread thread) throws SQLException {

@@ -24,6 +24,9 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     private static final int LOCK_TIMEOUT = 1205;
     static final int DEADLOCK = 1213;
 
+    /** The SQL state of a statement that the state of the XA transaction does not allow (XAER_RMFAIL). */
+    private static final String WRONG_XA_STATE = "XAE07";
+
     /** MariaDB may prefix its version with "5.5.5-" for old clients. */
     private static final Pattern VERSION = Pattern.compile("(?:5\\.5\\.5-)?(\\d+)\\.(\\d+)\\.(\\d+).*");
 
@@ -101,7 +104,10 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return isolation <= Connection.TRANSACTION_REPEATABLE_READ;
     }
 
-    /** The integrity check is a locking read, because a plain one would take the snapshot of later units of work. */
+    /**
+     * The check that a branch still has its row is a locking read. A plain read would take the branch's snapshot, and
+     * later units of work would not see the commits since then.
+     */
     @Override
     public final DatabaseTraits inspect(Connection connection) throws SQLException {
         String database =
@@ -116,8 +122,7 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     @Override
     public final boolean lacksTable(Connection connection, String table) throws SQLException {
         int dot = table.lastIndexOf('.');
-        String quote = table.substring(0, 1);
-        String database = dot < 0 ? "" : table.substring(1, dot - 1).replace(quote + quote, quote);
+        String database = dot < 0 ? "" : unquote(table.substring(0, dot));
         return Sql.text(
                         connection,
                         "SELECT 1 FROM information_schema.tables"
@@ -125,6 +130,12 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
                         database,
                         table.substring(dot + 1))
                 .isEmpty();
+    }
+
+    /** Reverses {@link Sql#quote}, whichever quote character the server uses. */
+    private static String unquote(String identifier) {
+        String quote = identifier.substring(0, 1);
+        return identifier.substring(1, identifier.length() - 1).replace(quote + quote, quote);
     }
 
     @Override
@@ -145,7 +156,7 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     /** These engines report a statement that does not fit the branch's state as a syntax error. */
     @Override
     public final SQLException explain(SQLException failure, @Nullable String firstError) {
-        if (!"XAE07".equals(failure.getSQLState())) {
+        if (!WRONG_XA_STATE.equals(failure.getSQLState())) {
             return failure;
         }
         String problem = String.valueOf(failure.getMessage()).contains("ROLLBACK ONLY")
@@ -156,7 +167,10 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
     }
 
-    /** A restart reuses the numbers too. The upper bits of {@code UUID_SHORT} are the server's ID and its start time. */
+    /**
+     * Includes the server's start time, because a restarted server reuses the numbers of sessions. The upper bits of
+     * {@code UUID_SHORT} are the server's ID and that time.
+     */
     @Override
     public final String serverOf(Connection connection) throws SQLException {
         return Sql.text(connection, "SELECT CONCAT_WS(' ', @@hostname, @@port, UUID_SHORT() >> 24)")

@@ -14,7 +14,12 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the row lock waits of MariaDB and MySQL. A prepared transaction without a connection has session 0. */
+/**
+ * Reads the row lock waits of MariaDB and MySQL.
+ *
+ * <p>A session is named by its connection ID. A <em>detached</em> transaction is prepared and has no connection. All of
+ * these have the connection ID 0, so they are named {@code trx-} followed by InnoDB's transaction ID instead.
+ */
 enum InnoDbLockWaits implements LockWaits {
     MARIADB("information_schema.innodb_lock_waits", "trx_id", "Run GRANT PROCESS ON *.* TO <user>."),
     MYSQL(
@@ -23,8 +28,9 @@ enum InnoDbLockWaits implements LockWaits {
             "Run GRANT PROCESS ON *.* TO <user> and GRANT SELECT ON performance_schema.* TO <user>.");
 
     /**
-     * The table of transactions is a cache, which frequent readers keep from being refreshed. The process list is
-     * current, and excludes a wait that is older than its session's statement.
+     * Selects each waiter and its blocker. {@code innodb_trx} is a cache, which frequent readers keep from being
+     * refreshed, so it can show a wait that has ended. The process list is current, so the query uses it to exclude a
+     * wait that is older than its session's statement.
      */
     private static final String WAITS = """
             SELECT waiter.trx_mysql_thread_id,
@@ -36,7 +42,8 @@ enum InnoDbLockWaits implements LockWaits {
             WHERE process.command <> 'Sleep' AND waiter.trx_wait_started
                 >= CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM') - INTERVAL (process.time + 1) SECOND""";
 
-    private static final String BRANCH_ROWS = """
+    /** Selects each transaction that has locked a row of {@code assent_branch}, and the key of that row. */
+    private static final String BRANCH_ROW_LOCKS = """
             SELECT CONCAT('trx-', engine_transaction_id), lock_data FROM performance_schema.data_locks
             WHERE object_name = 'assent_branch' AND lock_mode = 'X,REC_NOT_GAP' AND lock_status = 'GRANTED'
                 AND lock_data IS NOT NULL""";
@@ -45,9 +52,18 @@ enum InnoDbLockWaits implements LockWaits {
 
     private static final Logger LOG = LoggerFactory.getLogger(InnoDbLockWaits.class);
 
+    private record RowLock(String holder, String key) {}
+
     private final String query;
     private final String remedy;
 
+    /**
+     * Creates the reader for one engine.
+     *
+     * @param table the engine's table of lock waits
+     * @param id the name of its columns for a transaction ID, after {@code requesting_} or {@code blocking_}
+     * @param remedy tells an administrator how to permit the query
+     */
     InnoDbLockWaits(String table, String id, String remedy) {
         this.query = WAITS.replace("{table}", table).replace("{id}", id);
         this.remedy = remedy;
@@ -66,7 +82,7 @@ enum InnoDbLockWaits implements LockWaits {
     public List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
             throws SQLException {
         List<BlockedSession> pairs = LockWaits.query(connection, query);
-        if (this == MARIADB || pairs.stream().noneMatch(pair -> pair.blocker().startsWith("trx-"))) {
+        if (this == MARIADB || pairs.stream().noneMatch(InnoDbLockWaits::hasDetachedBlocker)) {
             return pairs;
         }
         Map<String, TransactionId> prepared = identifyPrepared(connection, database, traits);
@@ -75,8 +91,13 @@ enum InnoDbLockWaits implements LockWaits {
                 .toList();
     }
 
+    private static boolean hasDetachedBlocker(BlockedSession pair) {
+        return pair.blocker().startsWith("trx-");
+    }
+
     /**
-     * MySQL does not show a detached transaction's XID. It shows its lock on the branch's row once another has met it.
+     * Maps the names of detached transactions to the IDs of their distributed transactions. MySQL does not show their
+     * XIDs, but each branch has locked its own row in {@code assent_branch}, whose key contains the ID.
      */
     private static Map<String, TransactionId> identifyPrepared(
             Connection connection, BranchResource database, DatabaseTraits traits) throws SQLException {
@@ -84,20 +105,27 @@ enum InnoDbLockWaits implements LockWaits {
                 .limit(MAX_PREPARED)
                 .map(TransactionId::toString)
                 .toList();
+        revealRowLocks(connection, traits, ids);
+        List<RowLock> locks = Sql.rows(
+                connection, MAX_PREPARED, row -> new RowLock(row.getString(1), row.getString(2)), BRANCH_ROW_LOCKS);
+        Map<String, TransactionId> prepared = new HashMap<>();
+        for (RowLock lock : locks) {
+            ids.stream()
+                    .filter(lock.key()::contains)
+                    .forEach(id -> prepared.put(lock.holder(), TransactionId.parse(id)));
+        }
+        return prepared;
+    }
+
+    /** Tries to lock the branches' rows, because MySQL lists an inserted row's lock only once another has met it. */
+    private static void revealRowLocks(Connection connection, DatabaseTraits traits, List<String> ids)
+            throws SQLException {
         Sql.column(
                 connection,
                 0,
                 "SELECT 1 FROM " + traits.tablePrefix() + "assent_branch WHERE transaction_id IN (NULL"
                         + ", ?".repeat(ids.size()) + ") FOR SHARE SKIP LOCKED",
                 ids.toArray(String[]::new));
-        Map<String, TransactionId> prepared = new HashMap<>();
-        for (Map.Entry<String, String> lock :
-                Sql.rows(connection, MAX_PREPARED, row -> Map.entry(row.getString(1), row.getString(2)), BRANCH_ROWS)) {
-            ids.stream()
-                    .filter(lock.getValue()::contains)
-                    .forEach(id -> prepared.put(lock.getKey(), TransactionId.parse(id)));
-        }
-        return prepared;
     }
 
     @Override

@@ -17,12 +17,12 @@ final class MariaDbDialect extends AbstractMySqlDialect {
     private static final int MIN_MAJOR_VERSION = 10;
     private static final int MIN_MINOR_VERSION = 5;
 
-    /** Counts two settings. Unlike {@code SELECT @@name}, this also works on a server that lacks them. */
+    /** Returns 2 if both settings apply. Unlike {@code SELECT @@name}, this also works on a server that lacks them. */
     private static final String SKIPS_REPLICA_AT_PREPARE = """
             SELECT COUNT(*) FROM information_schema.global_variables WHERE (variable_name, variable_value)
                 IN (('RPL_SEMI_SYNC_MASTER_ENABLED', 'ON'), ('RPL_SEMI_SYNC_MASTER_WAIT_POINT', 'AFTER_COMMIT'))""";
 
-    /** Counts two settings, because {@code wsrep_on} has no effect without a provider. */
+    /** Returns 2 if both settings apply. {@code wsrep_on} alone has no effect without a provider. */
     private static final String USES_GALERA = """
             SELECT COUNT(*) FROM information_schema.session_variables
             WHERE variable_name IN ('WSREP_ON', 'WSREP_PROVIDER') AND variable_value NOT IN ('OFF', 'none', '')""";
@@ -58,7 +58,7 @@ final class MariaDbDialect extends AbstractMySqlDialect {
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
         requireVersion(connection, MIN_MAJOR_VERSION, MIN_MINOR_VERSION, 0);
-        if (branches > 0 && Sql.number(connection, USES_GALERA) == 2) {
+        if (branches > 0 && hasBothSettings(connection, USES_GALERA)) {
             throw new StartupRefusedException(
                     "The database is a node of a Galera cluster (wsrep_on), and Galera does not"
                             + " support XA transactions.",
@@ -66,11 +66,15 @@ final class MariaDbDialect extends AbstractMySqlDialect {
                             + " steps starts if it has no @Branch or @DistributedTransactional method.");
         }
         checkDurability(connection);
-        if (Sql.number(connection, SKIPS_REPLICA_AT_PREPARE) == 2) {
+        if (hasBothSettings(connection, SKIPS_REPLICA_AT_PREPARE)) {
             LOG.warn("MariaDB acknowledges prepared branches before its semi-synchronous replica has"
                     + " them, so a failover may lose a part of a committed transaction. Set"
                     + " rpl_semi_sync_master_wait_point=AFTER_SYNC.");
         }
+    }
+
+    private static boolean hasBothSettings(Connection connection, String countQuery) throws SQLException {
+        return Sql.number(connection, countQuery) == 2;
     }
 
     @Override
@@ -91,7 +95,10 @@ final class MariaDbDialect extends AbstractMySqlDialect {
         return InnoDbLockWaits.MARIADB;
     }
 
-    /** With MariaDB's driver, any statement cancels what its connection is running. Closing it would wait for that. */
+    /**
+     * Cancels through a new statement, because MariaDB's driver then cancels whatever the connection is running. That
+     * statement is not closed, because its close would wait for the running one.
+     */
     @Override
     public void disconnect(Connection connection) throws SQLException {
         try {

@@ -14,9 +14,11 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The dialect for MySQL. It requires 8.0.30, the first version in which prepared transactions are consistent with the
- * binary log after a crash. Before 8.0.33, its recovery compares XIDs only up to their first zero byte, and so takes
- * different branches for the same one.
+ * The dialect for MySQL.
+ *
+ * <p>It refuses to start before 8.0.30, the first version in which prepared transactions are consistent with the binary
+ * log after a crash. It warns before 8.0.33, because those servers compare XIDs only up to their first zero byte when
+ * they recover, and so mistake different branches for the same one.
  */
 final class MySqlDialect extends AbstractMySqlDialect {
 

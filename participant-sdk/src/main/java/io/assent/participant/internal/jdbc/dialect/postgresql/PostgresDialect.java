@@ -38,10 +38,13 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     private static final String DUPLICATE_KEY = "23505";
 
-    /** Holds the session's own lock timeout during an insert. */
+    /** The custom parameter that holds the session's own lock timeout during {@link #insert}. */
     private static final String SAVED_TIMEOUT = "'assent.lock_timeout'";
 
-    /** Does the same for the branch's row. It is rolled back together with that row, so it also proves the row. */
+    /**
+     * The custom parameter that holds the session's own lock timeout while {@link #insertAndFind} inserts a branch's
+     * row into {@code assent_branch}. It is rolled back together with that row, so a value proves that the row exists.
+     */
     private static final String ROW_MARKER = "'assent.row'";
 
     /** The SQL states for a lock timeout, a deadlock, and the equivalent conflict at higher isolation levels. */
@@ -118,17 +121,17 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     /**
-     * The INSERT sets and restores the lock timeout itself, which saves the server a statement. The query cannot be
-     * part of it, because the INSERT's snapshot is taken before it waits for the key.
+     * Sends both statements in one round trip. To save the server a statement, the INSERT itself limits the lock
+     * timeout in its WHERE clause, and restores it in its RETURNING clause. The query cannot be part of the INSERT,
+     * whose snapshot is taken before it waits for the key.
      */
     @Override
     public boolean insertAndFind(
             Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query, Timing timing)
             throws SQLException {
-        String statements = durably(insert.text() + " WHERE " + limitLockWaits(timeout, ROW_MARKER)
-                + " IS NOT NULL RETURNING pg_backend_pid() || ' ' || pg_current_xact_id(), "
-                + restoreLockTimeout(ROW_MARKER) + "; " + query.text()
-                + (timing == Timing.TRIAL ? "; ROLLBACK" : ""));
+        String limitedInsert = insert.text() + " WHERE " + limitLockWaits(timeout, ROW_MARKER) + " IS NOT NULL"
+                + " RETURNING pg_backend_pid() || ' ' || pg_current_xact_id(), " + restoreLockTimeout(ROW_MARKER);
+        String statements = durably(limitedInsert + "; " + query.text() + (timing == Timing.TRIAL ? "; ROLLBACK" : ""));
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         List<Optional<String>> results = Sql.firstValues(connection, statements, values);
@@ -136,28 +139,41 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
             throw new SQLException("The driver returned an incomplete result for: " + statements);
         }
         if (connection.isWrapperFor(XaSession.class)) {
-            XaSession session = XaSession.of(connection);
-            String[] ids = results.getFirst().orElseThrow().split(" ", 2);
-            // Behind a pooler, each transaction can have another server process.
-            session.permit().setSession(ids[0], timing != Timing.TRIAL);
-            if (timing == Timing.FIRST) {
-                session.proveIntactBy(seesRowOf(ids[1]));
-            }
+            String[] processAndXid = results.getFirst().orElseThrow().split(" ", 2);
+            recordIds(XaSession.of(connection), processAndXid[0], processAndXid[1], timing);
         }
         return results.getLast().isPresent();
     }
 
-    /** A row that precedes all savepoints is visible in its own transaction, and in others once that has committed. */
+    /** Tells the session in which server process and PostgreSQL transaction the branch's row was inserted. */
+    private static void recordIds(XaSession session, String process, String xid, Timing timing) {
+        // A trial has been rolled back, and behind a pooler the next transaction can have another server process.
+        boolean confirmed = timing != Timing.TRIAL;
+        session.permit().setSession(process, confirmed);
+        if (timing == Timing.FIRST) {
+            session.proveIntactBy(seesRowOf(xid));
+        }
+    }
+
+    /**
+     * Returns a condition that replaces the query for the row that this transaction inserted first. No rollback to a
+     * savepoint can remove that row, so it is visible in its own transaction, and in others once that has committed.
+     */
     private static String seesRowOf(String xid) {
         return "pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid
                 + "') = 'committed' AND pg_current_xact_id_if_assigned() IS NOT NULL)";
     }
 
+    /** Makes the transaction of these statements wait for the disk, even if the default is not to. */
     private String durably(String statements) {
         return asynchronousCommit ? "SET LOCAL synchronous_commit TO on; " + statements : statements;
     }
 
-    /** The calls are nested so that the timeout is saved before it is changed. Both settings are local. */
+    /**
+     * Returns an SQL expression that saves the lock timeout in a custom parameter and then changes it, both until the
+     * transaction ends. The saving call is nested in the other one to enforce that order. It forms the argument
+     * {@code is_local}, and is always true.
+     */
     private static String limitLockWaits(Duration timeout, String savedIn) {
         return "set_config('lock_timeout', '" + timeout.toMillis() + "', set_config(" + savedIn
                 + ", current_setting('lock_timeout'), true) IS NOT NULL)";
@@ -191,23 +207,25 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     /**
-     * The integrity check relies on a local parameter that is rolled back together with the branch's row. It reads the
-     * row only if that parameter has been reset, because at SERIALIZABLE the read would conflict with other branches.
+     * Records the role of the pool's connections, and builds the query that checks that a branch has lost no work.
      *
-     * <p>Like a prepare, the check restores the role, so that a one-phase commit leaves none behind.
+     * <p>That query reads the branch's row only if {@link #ROW_MARKER} has been reset, because at SERIALIZABLE the read
+     * would conflict with other branches. Like a prepare, it also restores the pool's role, so that a one-phase commit
+     * does not leave the application's role on the connection.
      */
     @Override
     public DatabaseTraits inspect(Connection connection) throws SQLException {
-
         String role = Sql.text(connection, "SELECT quote_literal(current_setting('role'))")
                 .orElseThrow();
         poolRole = role;
-        String condition = "pg_current_xact_id_if_assigned() IS NOT NULL AND (current_setting('role') = " + role
-                + " OR set_config('role', " + role + ", false) IS NOT NULL)";
+        String hasMarker = "current_setting(" + ROW_MARKER + ", true) <> ''";
+        String hasWritten = "pg_current_xact_id_if_assigned() IS NOT NULL";
+        String restoresRole =
+                "(current_setting('role') = " + role + " OR set_config('role', " + role + ", false) IS NOT NULL)";
         return new DatabaseTraits(
                 "",
-                row -> "SELECT 1 WHERE (current_setting(" + ROW_MARKER + ", true) <> '' OR EXISTS (" + row + ")) AND "
-                        + condition,
+                row -> "SELECT 1 WHERE (" + hasMarker + " OR EXISTS (" + row + ")) AND " + hasWritten + " AND "
+                        + restoresRole,
                 PostgresSessionSettings::new,
                 statement -> false);
     }
@@ -261,7 +279,10 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         BuiltInDialect.super.disconnect(connection);
     }
 
-    /** The driver's two proxies only serve its own XA and pool interfaces. An application's wrapper is kept. */
+    /**
+     * Bypasses the two proxies that the driver puts around an XA connection, because they serve only its own XA and
+     * pool interfaces. The connection of any other class may be an application's wrapper, and is kept.
+     */
     @Override
     public Connection connectionOf(XAConnection session) throws SQLException {
         Connection handle = session.getConnection();

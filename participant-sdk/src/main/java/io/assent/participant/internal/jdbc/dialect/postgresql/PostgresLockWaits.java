@@ -17,8 +17,15 @@ import javax.sql.DataSource;
 /** Reads PostgreSQL's lock waits, which needs no privilege. A prepared transaction appears there as process 0. */
 final class PostgresLockWaits implements LockWaits {
 
+    private static final String PREPARED_PROCESS = "0";
+
+    /** Selects each waiting process and its blocker. */
     private static final String SESSIONS = "SELECT pid, unnest(pg_blocking_pids(pid)) FROM pg_locks WHERE NOT granted";
 
+    /**
+     * Selects each process that waits for a prepared transaction, and the name of that transaction. {@code held} is the
+     * lock in the way. {@code own} is the lock that the same holder has on its transaction ID, which leads to the name.
+     */
     private static final String PREPARED = """
             WITH locks AS MATERIALIZED (
                 SELECT pid, granted, virtualtransaction, transactionid,
@@ -35,18 +42,22 @@ final class PostgresLockWaits implements LockWaits {
     public List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
             throws SQLException {
         List<BlockedSession> pairs = new ArrayList<>(LockWaits.query(connection, SESSIONS));
-        if (pairs.removeIf(pair -> pair.blocker().equals("0"))) {
+        boolean waitsForPrepared = pairs.removeIf(pair -> pair.blocker().equals(PREPARED_PROCESS));
+        if (waitsForPrepared) {
             for (BlockedSession pair : LockWaits.query(connection, PREPARED)) {
                 TransactionId prepared = PostgresXid.parse(pair.blocker())
                         .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
                         .orElse(null);
-                pairs.add(new BlockedSession(pair.waiter(), "0", prepared));
+                pairs.add(new BlockedSession(pair.waiter(), PREPARED_PROCESS, prepared));
             }
         }
         return pairs;
     }
 
-    /** Names the waiting transaction, because its process may serve another one by the time of the second query. */
+    /**
+     * Reads the ID of the waiting transaction first, and cancels only that one. By the time of the second query, its
+     * process may serve another transaction.
+     */
     @Override
     public void cancel(DataSource spares, String session, BooleanSupplier stillRunning) throws SQLException {
         String waiting = " FROM pg_locks WHERE NOT granted AND pid = ?::int";

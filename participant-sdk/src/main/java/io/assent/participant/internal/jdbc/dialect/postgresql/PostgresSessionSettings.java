@@ -23,6 +23,13 @@ final class PostgresSessionSettings implements SessionSettings {
     private static final String SEARCH_PATH = "search_path";
     private static final String TIME_ZONE = "timezone";
 
+    /** The parameters to save if a statement does not name one, as in RESET ALL or {@code set_config(?, ...)}. */
+    private static final List<String> UNNAMED = List.of(ROLE, SEARCH_PATH);
+
+    /**
+     * Finds the word after SET or RESET (group 1), or a call of {@code set_config}. Group 2 is the name in that call,
+     * if it is a literal.
+     */
     private static final Pattern SETS = Pattern.compile(
             "(?:^|;)\\s*(?:SET|RESET)\\s+(?:(?:SESSION|LOCAL)\\s+)?\"?([\\w.]+)|\\bset_config\\s*\\(\\s*(?:'([\\w.]+)')?",
             Pattern.CASE_INSENSITIVE);
@@ -50,7 +57,7 @@ final class PostgresSessionSettings implements SessionSettings {
         }
         for (Matcher set = SETS.matcher(sql.postgresCode()); set.find(); ) {
             String word = set.group(1) != null ? set.group(1) : set.group(2);
-            save(parameters(word == null ? "all" : word.toLowerCase(Locale.ROOT)));
+            save(word == null ? UNNAMED : parametersSetBy(word.toLowerCase(Locale.ROOT)));
         }
     }
 
@@ -63,9 +70,10 @@ final class PostgresSessionSettings implements SessionSettings {
                 || sql.effect() == SqlEffect.TOUCHES_NO_ROW;
     }
 
-    private static List<String> parameters(String word) {
+    /** Translates the word after SET, which can be a keyword as in SET TIME ZONE, to the names of parameters. */
+    private static List<String> parametersSetBy(String word) {
         return switch (word) {
-            case "all" -> List.of(ROLE, SEARCH_PATH);
+            case "all" -> UNNAMED;
             case "schema" -> List.of(SEARCH_PATH);
             case "time" -> List.of(TIME_ZONE);
             case "names" -> List.of("client_encoding");
@@ -74,11 +82,16 @@ final class PostgresSessionSettings implements SessionSettings {
         };
     }
 
+    /** Returns whether the parameter is that of an application or an extension, such as {@code app.tenant}. */
+    private static boolean isCustom(String name) {
+        return name.contains(".");
+    }
+
     private void save(List<String> names) throws SQLException {
         for (String name : names) {
             if (!saved.containsKey(name)) {
                 // SHOW takes no snapshot, but fails for a custom parameter that has never been set.
-                Optional<String> value = name.contains(".")
+                Optional<String> value = isCustom(name)
                         ? Sql.text(connection, "SELECT COALESCE(current_setting(?, true), '')", name)
                         : Sql.text(connection, "SHOW \"" + name + "\"");
                 saved.put(name, value.orElse(""));
@@ -90,13 +103,16 @@ final class PostgresSessionSettings implements SessionSettings {
     public boolean selectsData() {
         return !saved.isEmpty()
                 && saved.keySet().stream()
-                        .anyMatch(name -> name.contains(".") || name.equals(ROLE) || name.equals(SEARCH_PATH));
+                        .anyMatch(name -> isCustom(name) || name.equals(ROLE) || name.equals(SEARCH_PATH));
     }
 
-    /** Deferred triggers would otherwise run at prepare, after the settings have been restored. */
+    /**
+     * Runs deferred triggers now, while they can still read the unit's role, search path and custom parameters. They
+     * would otherwise run at prepare, after the settings have been restored.
+     */
     @Override
     public void beforeCommit() throws SQLException {
-        // A trigger may read a custom parameter. A timeout is no reason to check the constraints before later units.
+        // This also checks deferred constraints before later units have run, which a changed timeout does not justify.
         if (selectsData()) {
             Sql.execute(connection, "SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED");
         }
@@ -118,6 +134,6 @@ final class PostgresSessionSettings implements SessionSettings {
 
     /** An extension that has been loaded meanwhile rejects an empty value. Null resets its parameter to the default. */
     private static String restoreCall(String name) {
-        return name.contains(".") ? "set_config(?, NULLIF(?, ''), false)" : "set_config(?, ?, false)";
+        return isCustom(name) ? "set_config(?, NULLIF(?, ''), false)" : "set_config(?, ?, false)";
     }
 }

@@ -11,10 +11,18 @@ import javax.transaction.xa.XAResource;
 import javax.transaction.xa.Xid;
 
 /**
- * Runs a branch as an ordinary PostgreSQL transaction until it is prepared. The driver's XA interface takes a round
- * trip to begin, reports success when the server rolls a failed transaction back instead of preparing it, ignores the
- * warning of a {@link StandbyWait}, and has its listing planned every time. Prepared transactions have the driver's
- * names. The connection must be in auto-commit mode exactly while it has no branch.
+ * Runs a branch as an ordinary PostgreSQL transaction until it is prepared. It replaces the driver's XA interface,
+ * which has these drawbacks:
+ *
+ * <ul>
+ *   <li>It takes a round trip to begin.
+ *   <li>It reports success when the server rolls a failed transaction back instead of preparing it.
+ *   <li>It ignores the warning of a {@link StandbyWait}.
+ *   <li>The server plans its query for the prepared transactions every time.
+ * </ul>
+ *
+ * <p>Prepared transactions get the same names as from the driver. The connection must be in auto-commit mode exactly
+ * while it has no branch.
  */
 final class PostgresXaResource implements XAResource, CheckingResource {
 
@@ -22,6 +30,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
             + " WHERE database = current_database() AND pg_has_role(current_user, owner, 'member')";
 
     private static final String NO_SUCH_TRANSACTION = "42704";
+    private static final String IN_FAILED_TRANSACTION = "25P02";
 
     /** Plain SQL cannot raise an error, so a failed check casts this text to a number. */
     private static final String NOT_INTACT = "the transaction of the branch has been ended";
@@ -29,9 +38,16 @@ final class PostgresXaResource implements XAResource, CheckingResource {
     private final XAResource driver;
     private final Connection connection;
     private final Supplier<String> role;
-    private boolean live;
 
-    /** Creates the resource of one connection, with the role of the pool's connections as an SQL literal. */
+    /** Whether the connection has a branch that has been neither prepared nor ended. */
+    private boolean hasOpenBranch;
+
+    /**
+     * Creates the resource of one connection.
+     *
+     * @param driver the driver's XA interface, which still rolls back prepared branches
+     * @param role returns the role of the pool's connections as an SQL literal
+     */
     PostgresXaResource(XAResource driver, Connection connection, Supplier<String> role) {
         this.driver = driver;
         this.connection = connection;
@@ -40,7 +56,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
 
     @Override
     public void start(Xid xid, int flags) {
-        live = true;
+        hasOpenBranch = true;
     }
 
     @Override
@@ -52,9 +68,15 @@ final class PostgresXaResource implements XAResource, CheckingResource {
     }
 
     /**
-     * The role that prepares a transaction owns it, and no other role can finish it. The role is therefore restored
-     * first, in case a function has changed it unnoticed. A failed transaction rejects that statement (rule P10). After
-     * any error, the server skips the remaining statements.
+     * Sends three statements in one round trip. After any error, the server skips the remaining ones.
+     *
+     * <ol>
+     *   <li>Restore the pool's role, in case a function has changed it unnoticed. The role that prepares a transaction
+     *       owns it, and no other role can finish it. A failed transaction rejects this statement, whereas PREPARE
+     *       would roll it back without an error (rule P10).
+     *   <li>Fail unless the condition holds.
+     *   <li>Prepare.
+     * </ol>
      */
     @Override
     public int prepareIfIntact(Xid xid, String condition) throws XAException {
@@ -67,13 +89,13 @@ final class PostgresXaResource implements XAResource, CheckingResource {
             if (String.valueOf(e.getMessage()).contains(NOT_INTACT)) {
                 throw failure(XAException.XA_RBROLLBACK, new SQLException(BuiltInDialect.DAMAGED));
             }
-            throw "25P02".equals(e.getSQLState())
+            throw IN_FAILED_TRANSACTION.equals(e.getSQLState())
                     ? failure(
                             XAException.XA_RBROLLBACK,
                             new SQLException(BuiltInDialect.DAMAGED + ": " + e.getMessage(), e))
                     : failure(e);
         }
-        live = false;
+        hasOpenBranch = false;
         return XA_OK;
     }
 
@@ -86,7 +108,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
         try {
             connection.commit();
             StandbyWait.requireCompleted(connection.getWarnings());
-            live = false;
+            hasOpenBranch = false;
         } catch (SQLException e) {
             throw failure(e);
         }
@@ -100,16 +122,19 @@ final class PostgresXaResource implements XAResource, CheckingResource {
         }
     }
 
-    /** The rollback needs no confirmation, because the commit of the branch's tombstone follows it. */
+    /**
+     * Unlike a commit, this does not check that a standby has confirmed it. The SDK next commits the row that marks the
+     * branch as aborted, and the confirmation of that commit covers the rollback.
+     */
     @Override
     public void rollback(Xid xid) throws XAException {
-        if (!live) {
+        if (!hasOpenBranch) {
             driver.rollback(xid);
             return;
         }
         try {
             connection.rollback();
-            live = false;
+            hasOpenBranch = false;
         } catch (SQLException e) {
             throw failure(e);
         }
