@@ -22,11 +22,8 @@ const NO_OUTCOME = "executionPromise cannot report the outcome of a branch. Writ
 export function knex(instance: Knex): Database<Knex.Transaction> {
     const client = instance?.client as Knex.Client | undefined;
     const driver = client?.driverName;
-    if (
-        !client?.pool ||
-        (driver !== "pg" && driver !== "mysql2") ||
-        !["postgresql", "mysql"].includes(client.dialect)
-    ) {
+    const supported = driver === "pg" || driver === "mysql2";
+    if (!client?.pool || !supported || !["postgresql", "mysql"].includes(client.dialect)) {
         throw new UsageError(
             `knex() needs an instance with a pool and the client "pg" or "mysql2". Its driver is ${driver}.`,
         );
@@ -47,7 +44,7 @@ function restrictToReads(pool: object, reads: PoolReads, ambient: Ambient): void
     replace(pool, "acquire", (acquire) => () => {
         const reject = ambient.writeRejection();
         const pending = detached(() => acquire.call(pool)) as { promise: Promise<object> };
-        // This reaction precedes that of the borrower, which also handles a failure.
+        // This callback is registered first, so it runs before the borrower can query. The borrower handles a failure.
         pending.promise.then(
             (connection) => reads.lend(connection, reject),
             () => {},
@@ -84,7 +81,8 @@ class KnexConnection implements BorrowedConnection<Knex.Transaction> {
 
     release(closed: boolean): unknown {
         const client = this.instance.client as Knex.Client;
-        // Knex recognizes a closed mysql2 connection by itself, without logging a warning.
+        // The mark makes Knex discard the connection, but also log a warning. It needs none for a closed connection
+        // of mysql2, unless that comes from a pool of mysql2, whose connections have the method `release`.
         const recognized = client.driverName === "mysql2" && !("release" in this.connection);
         if (closed && !recognized) Reflect.set(this.connection, DISPOSED, "Assent closed the connection of a branch");
         return client.releaseConnection(this.connection);

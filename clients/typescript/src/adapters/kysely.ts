@@ -26,6 +26,8 @@ export function kysely<Tx extends { rollback(): { execute(): Promise<unknown> } 
     if (typeof instance?.startTransaction !== "function" || !pool)
         throw new UsageError("kysely() needs an instance of Kysely 0.28 or later, and the pool of its dialect.");
     const base: Database<unknown> = "getConnection" in pool ? mysql(pool as never) : postgres(pool as never);
+    // Kysely cannot begin a transaction on a given connection. The adapter therefore offers the branch's connection in
+    // this storage, and the pool takes it out of the array instead of acquiring one.
     const handover = new AsyncLocalStorage<object[]>();
     return {
         driver: base.driver,
@@ -52,10 +54,13 @@ export function kysely<Tx extends { rollback(): { execute(): Promise<unknown> } 
                         const builder = () => (Reflect.get(instance, name) as Method).call(instance);
                         Reflect.set(transaction, name, () => aroundExecute(builder(), inBranch));
                     }
+                    const offerIgnored = offered.pop() !== undefined;
+                    if (offerIgnored) {
+                        await transaction.rollback().execute();
+                        throw new UsageError("Kysely uses another pool. Pass the pool of its dialect to kysely().");
+                    }
                     // Kysely's methods use private fields, which they cannot reach through a plain proxy.
-                    if (!offered.pop()) return forwardTo(() => transaction);
-                    await transaction.rollback().execute();
-                    throw new UsageError("Kysely uses another pool. Pass the pool of its dialect to kysely().");
+                    return forwardTo(() => transaction);
                 },
             };
         },

@@ -39,27 +39,30 @@ export function typeorm(source: DataSource, options: TypeOrmOptions = {}): Datab
         async borrow() {
             if (!source.isInitialized)
                 throw new UsageError("The DataSource is not initialized. Await its initialize().");
-            // The application receives a second runner, whose release() cannot return the connection to the pool.
+            // This runner only owns the connection. Each call of the branch receives another runner on that connection,
+            // so that the application's release() cannot return it to the pool.
             const owner = source.createQueryRunner("master");
-            let latest = owner;
+            let currentRunner = owner;
             return {
                 connection: (await owner.connect()) as object,
                 async open(guarded, _, requireIsolation) {
-                    const runner = (latest = source.createQueryRunner("master"));
+                    const runner = source.createQueryRunner("master");
+                    currentRunner = runner;
                     // Library internals: the runner's release, databaseConnection and startTransaction.
                     // TypeORM releases the runner after each operation of a repository.
                     if (options.ambient) runner.release = () => Promise.resolve();
                     await Object.assign(runner, { databaseConnection: guarded }).startTransaction();
+                    // A nested transaction is only a savepoint, so the branch must provide its isolation level.
                     replace(runner, "startTransaction", (start) => async (level) => {
                         if (typeof level === "string") await requireIsolation(level);
                         return start.call(runner, level);
                     });
                     return runner.manager;
                 },
-                flush: () => latest.broadcaster.broadcast("BeforeTransactionCommit"),
+                flush: () => currentRunner.broadcaster.broadcast("BeforeTransactionCommit"),
                 get afterCommit() {
                     const listens = source.subscribers.some((subscriber) => "afterTransactionCommit" in subscriber);
-                    return listens ? broadcastCommit.bind(undefined, source, latest) : undefined;
+                    return listens ? broadcastCommit.bind(undefined, source, currentRunner) : undefined;
                 },
                 release: () => owner.release(),
             };
@@ -75,8 +78,9 @@ function watchPool({ driver, options }: DataSource, ambient: Ambient, hint: stri
     };
     const reads = new PoolReads(options.type === "postgres", { ...ambient, writeRejection });
     // Library internals: a connection is restricted to reads until its runner is released.
+    // For PostgreSQL, the result is a pair of the connection and its release function.
     reads.watch(driver, "obtainMasterConnection", (result) => [result].flat()[0]);
-    // The next borrower can take the connection from the pool itself, without the driver.
+    // The release lifts the restriction, because the next borrower may bypass the driver and use the pool itself.
     replace(driver, "createQueryRunner", (create) => (...args) => {
         const runner = create.apply(driver, args) as QueryRunner & { databaseConnection?: object };
         replace(runner, "release", (release) => () => {
@@ -87,7 +91,10 @@ function watchPool({ driver, options }: DataSource, ambient: Ambient, hint: stri
     });
 }
 
-/** Every operation of a data source asks it for a runner when it executes, so no repository keeps a branch. */
+/**
+ * Implements the option `ambient`: the data source hands out the runner of the current branch, if there is one. Every
+ * operation asks for a runner when it executes, so no repository stays bound to an earlier branch.
+ */
 function joinTransactions(source: DataSource, ambient: Ambient): void {
     // Library internals: createQueryRunner, and manager.transaction, which reveals an enclosing transaction.
     const current = () => ambient.db() as EntityManager | undefined;
@@ -98,10 +105,11 @@ function joinTransactions(source: DataSource, ambient: Ambient): void {
             (...args) =>
                 current()?.queryRunner ?? create.apply(source, args),
     );
-    // The branch's own manager checks that nested transactions do not overlap.
     replace(source.manager, "transaction", (begin) => (...args) => {
         const db = current();
+        // The branch's own manager checks that nested transactions do not overlap.
         if (db) return (db.transaction.bind(db) as Method)(...args);
+        // Outside a branch, the callback's context records that it runs in a local transaction.
         const marked = args.map((arg) =>
             typeof arg === "function"
                 ? (manager: unknown) => withinLocalTransaction(() => (arg as Method)(manager))

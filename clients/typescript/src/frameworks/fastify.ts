@@ -39,38 +39,18 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
 ): (request: FastifyRequest<Route>, reply: FastifyReply) => Promise<void> {
     return async (request, reply) => {
         const resetHeaders = markHeaders(reply);
-        const held = new HeldResponse<{ payload: unknown }>(reply, (name, value) => reply.header(name, value));
-        let failure: Error | undefined;
-        const hold = (payload: unknown) => {
-            if (payload instanceof Error) failBranch(reply.raw, (failure ??= payload));
-            else if (reply.raw.headersSent && reply.statusCode >= 400)
-                failBranch(reply.raw, new Error(`The handler reported status ${reply.statusCode} after its response.`));
-            else held.hold({ payload });
-        };
-        // Library internals: send holds the response until the branch is prepared.
-        // A reply is a thenable that waits for the response, so `return reply.send()` would wait for itself.
-        const holding: FastifyReply = new Proxy(reply, {
-            get(target, name): unknown {
-                if (name !== "send") return name === "then" ? undefined : Reflect.get(target, name);
-                return (payload: unknown) => {
-                    hold(payload);
-                    return holding;
-                };
-            },
-        });
+        const held = new HeldReply(reply);
         try {
             await assent.branch(
                 request.raw,
                 reply.raw,
                 async (tx) => {
-                    const result = await handler.call(request.server, request, tx.db, { ...tx, reply: holding });
-                    // Returning the reply tells Fastify to wait for a later send().
-                    if (result === holding && !held.body && !reply.raw.headersSent && reply.statusCode < 400)
-                        failure ??= new UsageError(UNSENT_REPLY);
-                    if (isResponse(result))
-                        hold(await unpack(result, reply, (name, value) => reply.header(name, value)));
-                    else hold(result === holding ? undefined : result);
-                    if (failure) throw failure;
+                    const result = await handler.call(request.server, request, tx.db, { ...tx, reply: held.view });
+                    if (result === held.view) held.requireResponse();
+                    else if (isResponse(result))
+                        held.send(await unpack(result, reply, (name, value) => reply.header(name, value)));
+                    else held.send(result);
+                    if (held.failure) throw held.failure;
                 },
                 options,
             );
@@ -85,8 +65,58 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
             if (!(error instanceof BranchRejectedError)) throw error;
             return reply.code(error.status).type(PROBLEM_JSON).send(problem(error));
         }
-        return reply.send(held.body?.payload);
+        return reply.send(held.payload);
     };
+}
+
+/** Keeps back what a handler sends, so that the caller cannot see a success before the branch is prepared. */
+class HeldReply {
+    /** The reply that the handler receives. Its `send` leads to this object. */
+    readonly view: FastifyReply;
+    /** The first error that the handler has sent, or its misuse of the reply. */
+    failure: Error | undefined;
+    private readonly response: HeldResponse<{ payload: unknown }>;
+
+    constructor(private readonly reply: FastifyReply) {
+        this.response = new HeldResponse(reply, (name, value) => reply.header(name, value));
+        const send = (payload: unknown) => {
+            this.send(payload);
+            return this.view;
+        };
+        // Library internals: send holds the response until the branch is prepared.
+        this.view = new Proxy(reply, {
+            get(target, name): unknown {
+                if (name === "send") return send;
+                // A reply is a thenable that waits for the response, so `return reply.send()` would wait for itself.
+                if (name === "then") return undefined;
+                return Reflect.get(target, name);
+            },
+        });
+    }
+
+    get payload(): unknown {
+        return this.response.body?.payload;
+    }
+
+    /** Records a response. An `Error`, or an error status after the headers have gone out, fails the branch instead. */
+    send(payload: unknown): void {
+        const { raw, statusCode } = this.reply;
+        if (payload instanceof Error) {
+            this.failure ??= payload;
+            failBranch(raw, this.failure);
+        } else if (raw.headersSent && statusCode >= 400) {
+            failBranch(raw, new Error(`The handler reported status ${statusCode} after its response.`));
+        } else {
+            this.response.hold({ payload });
+        }
+    }
+
+    /** Called if the handler has returned its reply, which in Fastify announces a `send` that may still be to come. */
+    requireResponse(): void {
+        const responded = this.response.body || this.reply.raw.headersSent || this.reply.statusCode >= 400;
+        if (!responded) this.failure ??= new UsageError(UNSENT_REPLY);
+        this.send(undefined);
+    }
 }
 
 /**

@@ -1,9 +1,14 @@
+// The endpoint at which the coordinators have held branches prepared or discarded. A held branch stays open in this
+// process for several calls of its transaction.
 import type { IncomingMessage } from "node:http";
 import { BranchRejectedError, messageOf, warn } from "../api/errors.js";
 import { TRANSACTION_ID } from "../api/options.js";
+import { type Assent, serviceOf } from "../assent.js";
+import { problem, PROBLEM_JSON } from "../http/problems.js";
 import type { Holder } from "../service/holder.js";
 import type { Service } from "../service/service.js";
 import { Deadline } from "../support/deadline.js";
+import { ownResponse, type OwnResponse } from "./own-response.js";
 
 /** A coordinator's message, before its validation. */
 type Message = Partial<Record<"transaction" | "branch" | "type" | "token" | "calls", unknown>> | null;
@@ -11,7 +16,10 @@ type Message = Partial<Record<"transaction" | "branch" | "type" | "token" | "cal
 const MAX_MESSAGES = 256;
 const MAX_BYTES = 512 * 1024;
 const TIMEOUT = 5000;
-/** How long a reply waits for the others. One prepare can wait for a lock until another branch has committed. */
+/**
+ * How long the first reply waits for the others. It cannot wait for all, because one prepare may need a lock of another
+ * branch, which commits only after its own reply.
+ */
 const LINGER = 20;
 
 const invalid = () =>
@@ -19,11 +27,26 @@ const invalid = () =>
 const tooLarge = () => new BranchRejectedError(413, "too-large", "Send at most 256 messages and 512 KiB.");
 
 /**
- * Handles a coordinator's messages for held branches, and returns the replies that are ready in time.
+ * Responds to a coordinator's messages for held branches.
  *
  * @param parsedBody returns the body if a parser of the application has already read it
  */
-export async function handleMessages(
+export async function serveMessages(
+    instances: Assent<unknown>[],
+    request: IncomingMessage,
+    parsedBody: () => unknown,
+): Promise<OwnResponse> {
+    try {
+        const replies = await handleMessages(instances.map(serviceOf), request, parsedBody);
+        return ownResponse(200, "application/json", JSON.stringify({ replies }));
+    } catch (error) {
+        if (!(error instanceof BranchRejectedError)) throw error;
+        return ownResponse(error.status, PROBLEM_JSON, problem(error));
+    }
+}
+
+/** Handles the messages concurrently, and returns the replies that are ready in time. */
+async function handleMessages(
     services: Service<unknown>[],
     request: IncomingMessage,
     parsedBody: () => unknown,
@@ -32,17 +55,18 @@ export async function handleMessages(
     const deadline = new Deadline(TIMEOUT);
     const messages = await deadline.race(readMessages(request, parsedBody), invalid);
     const replies: object[] = [];
-    const running = messages.flatMap((message) => {
+    const running: Promise<unknown>[] = [];
+    for (const message of messages) {
         const { transaction, branch } = message ?? {};
         const reply = replyTo(holders.get(branch), message);
-        return reply?.then((content) => replies.push({ transaction, branch, ...content })) ?? [];
-    });
+        if (reply) running.push(reply.then((content) => replies.push({ transaction, branch, ...content })));
+    }
     if (running.length > 0) await waitFor(Promise.race(running), deadline);
     if (running.length > 1) await waitFor(Promise.all(running), deadline.atMost(LINGER));
     return replies;
 }
 
-/** The coordinator repeats a message that has no reply. */
+/** Ignores a timeout or a failure, because the coordinator repeats a message that has no reply. */
 function waitFor(work: Promise<unknown>, deadline: Deadline): Promise<unknown> {
     return deadline.race(work, () => new Error("The reply is late")).catch(() => {});
 }
@@ -86,7 +110,10 @@ async function readBody(request: AsyncIterable<Buffer>): Promise<Buffer> {
     return Buffer.concat(chunks);
 }
 
-/** A holder never votes YES. After the state PREPARED, the coordinator asks the resolver for the vote. */
+/**
+ * Handles one message, or returns nothing if it is invalid. A successful prepare reports a state and no YES vote. The
+ * coordinator then asks the resolver for the vote, which proves that the resolver can reach the branch to complete it.
+ */
 function replyTo(holder: Holder<unknown> | undefined, message: Message): Promise<object> | undefined {
     const id = message?.transaction;
     if (!holder || typeof id !== "string" || !TRANSACTION_ID.test(id)) return undefined;

@@ -7,7 +7,8 @@ import { type Assent, serviceOf } from "../assent.js";
 import { HOLDER_PATH } from "../database/participant-config.js";
 import { problem, PROBLEM_JSON } from "../http/problems.js";
 import type { Transaction } from "../service/service.js";
-import { CALLER_HEADERS, Middleware } from "./middleware.js";
+import { CALLER_HEADERS } from "./caller-context.js";
+import { Middleware } from "./middleware.js";
 import { buffer, isResponse } from "./web-response.js";
 
 /**
@@ -64,9 +65,7 @@ export function branch<Db, Ctx extends Context = Context>(
 export function endpoints(...instances: Assent<unknown>[]): (c: Context, next: () => Promise<void>) => Promise<void> {
     const middleware = new Middleware(instances);
     return async (c, next) => {
-        // A request without a saga or transaction must also work without node:http.
-        const served = (c.env as Partial<NodeExchange> | undefined)?.outgoing;
-        if (served || c.req.path === HOLDER_PATH || CALLER_HEADERS.some((name) => c.req.header(name))) {
+        if (needsMiddleware(c)) {
             const { incoming, outgoing } = exchangeOf(instances[0]!, c);
             await middleware.handle(
                 incoming,
@@ -76,12 +75,19 @@ export function endpoints(...instances: Assent<unknown>[]): (c: Context, next: (
                 () => c.req.text(),
             );
         } else await next();
+        // Hono's error handler has already made a 500 of a rejection that a later handler has thrown.
         if (c.error instanceof BranchRejectedError && c.res.status === 500) reject(c, c.error);
     };
 }
 
 /** The earlier name of {@link endpoints}. */
 export const sagas = endpoints;
+
+/** Without `node:http`, the middleware throws. A request that does not concern Assent must still work there. */
+function needsMiddleware(c: Context): boolean {
+    const hasNodeResponse = Boolean((c.env as Partial<NodeExchange> | undefined)?.outgoing);
+    return hasNodeResponse || c.req.path === HOLDER_PATH || CALLER_HEADERS.some((name) => c.req.header(name));
+}
 
 /** Returns a response that Hono's server does not write. */
 function alreadySent(): Response {

@@ -26,7 +26,7 @@ export function branch<Db, Ctx extends Context = Context>(
 ): (ctx: Ctx) => Promise<void> {
     return async (ctx) => {
         const resetHeaders = markHeaders(ctx.res);
-        // Koa starts with 404, which would hide the same status from the handler.
+        // Koa's initial status is 404, which could not be told from a 404 with which the handler rolls back.
         if (ctx.status === 404) ctx.res.statusCode = 200;
         const serve = async (tx: Transaction<Db>) => {
             const result = await handler(ctx, tx.db, tx);
@@ -48,11 +48,14 @@ export function branch<Db, Ctx extends Context = Context>(
                 ctx.res.end();
                 throw error;
             }
-            const rejected = error instanceof BranchRejectedError;
             resetHeaders();
-            ctx.body = rejected ? problem(error) : null;
-            ctx.status = rejected ? error.status : 500;
-            if (!rejected) throw error;
+            if (!(error instanceof BranchRejectedError)) {
+                ctx.body = null;
+                ctx.status = 500;
+                throw error;
+            }
+            ctx.body = problem(error);
+            ctx.status = error.status;
             ctx.type = PROBLEM_JSON;
         }
     };

@@ -57,11 +57,12 @@ export function Branch(options?: BranchOptions): MethodDecorator & ClassDecorato
             return this.assent.close();
         }
 
-        /** The instance can outlive the application, as it does in tests. */
+        /** Reopens the instance, because it can outlive the application, as it does in tests. */
         onApplicationShutdown(): void {
             serviceOf(this.assent).closed = false;
         }
     }
+    // These calls are the decorators @Inject(Assent) on the constructor's parameter, and @Injectable() on the class.
     Inject(Assent)(BranchInterceptor, undefined, 0);
     Injectable()(BranchInterceptor);
     // Nest prints this name if the module has no provider for Assent.
@@ -105,7 +106,7 @@ async function serve(
         }
         resetHeaders();
         if (!(error instanceof BranchRejectedError)) throw error;
-        // The release has restored the method that sends.
+        // This must follow release(), which would undo its replacement of `end`.
         forceProblem(response, error);
         reply.header("content-type", PROBLEM_JSON);
         throw new HttpException(JSON.parse(problem(error)) as object, error.status, { cause: error });
@@ -115,7 +116,8 @@ async function serve(
 /** Holds the response of a handler that uses `@Res()`. `release` ends this, and returns the method that sends. */
 function hold(reply: Reply, response: ServerResponse): { held: HeldResponse<unknown[]>; release: () => Method } {
     const held = new HeldResponse<unknown[]>(reply, (name, value) => reply.header(name, value));
-    const name = reply.raw ? "send" : "end";
+    const isFastify = Boolean(reply.raw);
+    const name = isFastify ? "send" : "end";
     const { [name]: send, then } = reply as unknown as Record<string, Method>;
     const holding: Method = (...args) => {
         if (args[0] instanceof Error) failBranch(response, args[0]);
@@ -123,6 +125,7 @@ function hold(reply: Reply, response: ServerResponse): { held: HeldResponse<unkn
         return reply;
     };
     // Library internals: end or send holds the response of a handler with @Res().
+    // A reply of Fastify is a thenable that waits for the response, so a handler that returns it would never end.
     Object.assign(reply, { [name]: holding, then: undefined });
     return {
         held,
