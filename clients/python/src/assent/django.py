@@ -1,16 +1,14 @@
 """Branches in Django's views and ORM.
 
-Django is both a database library and a web framework, so this module has three parts. `Django` runs a branch in an
-`atomic` block on the thread's connection. `AssentMiddleware` and `branch` take each request through the steps of a
-`Call`. `_guard_statement` is an execute wrapper on every connection, which rejects writes outside the branch.
+Django is both a database library and a web framework. `Django` runs a branch in an `atomic` block on the thread's
+connection. `AssentMiddleware` and `branch` take each request through the steps of a `Call`.
 """
 
 import functools
 import inspect
-from collections.abc import Callable, Sequence
-from contextlib import AsyncExitStack, closing
+from collections.abc import Callable
+from contextlib import AsyncExitStack
 from typing import Any, cast
-from weakref import WeakKeyDictionary
 
 from asgiref.sync import async_to_sync
 from django.core.handlers.asgi import ASGIRequest
@@ -22,21 +20,13 @@ from django.urls import get_resolver
 
 from ._client import Assent
 from ._database.after_commit import wait_for_callbacks
-from ._database.forks import is_inherited, record_process, require_own_pool
-from ._database.interface import (
-    BlockingDatabase,
-    LocalTransaction,
-    discard,
-    no_connection,
-    require_postgresql,
-    return_closed,
-)
-from ._database.statements import RawConnection, blocking_guard, ended_by_application, first_value
+from ._database.forks import is_inherited, require_own_pool
+from ._database.interface import BlockingDatabase, LocalTransaction, no_connection, require_postgresql
+from ._django.guard import guard_connections, on_connect, owners
+from ._django.transaction import AtomicTransaction, FixtureTransaction
 from ._errors import RejectedError, UsageError
 from ._runtime import run_blocking
 from ._saga.callbacks import CALLBACK_PREFIX, SagaCallback
-from ._scopes.context import current_scope
-from ._scopes.savepoints import Callback
 from ._scopes.scope import Scope
 from ._web.call import PROBLEM_TYPE, Call, problem_body, without_other_request
 from ._web.handlers import Declaration, Outside, await_handler, check_client, declaration_of, run_blocking_handler
@@ -44,8 +34,6 @@ from ._web.handlers import Declaration, Outside, await_handler, check_client, de
 __all__ = ["AssentMiddleware", "Django", "branch"]
 
 _SETUP = 'Add "assent.django.AssentMiddleware" to MIDDLEWARE.'
-# The scope whose branch has each connection.
-_owners: WeakKeyDictionary[BaseDatabaseWrapper, Scope] = WeakKeyDictionary()
 
 
 class Django(BlockingDatabase[BaseDatabaseWrapper]):
@@ -59,7 +47,7 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
 
     def __init__(self, using: str = DEFAULT_DB_ALIAS) -> None:
         self.using = using
-        connection_created.connect(_on_connect)
+        connection_created.connect(on_connect)
 
     @property
     def thread_bound(self) -> bool:
@@ -80,7 +68,7 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
         if is_inherited(vars(connection)) and not connection.in_atomic_block:
             # Django then reconnects. Closing the connection would also end it for the parent process.
             connection.connection = None
-        _guard_connections()
+        guard_connections()
         try:
             enclosed = connection.in_atomic_block or not connection.get_autocommit()
         except OperationalError as error:
@@ -90,106 +78,18 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
                 "A transaction or saga step cannot begin inside a local one. Move `atomic` inside it, and leave "
                 "AUTOCOMMIT on. With ATOMIC_REQUESTS, decorate the view with `non_atomic_requests`."
             )
-        return _Transaction(connection, scope, cleanup)
+        return AtomicTransaction(connection, scope, cleanup)
 
     async def begin_in_test(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
         connection = connections[self.using]
         # Library internals: `atomic_blocks` and `_from_testcase`.
         # Django's `atomic(durable=True)` recognizes the transaction of a TestCase in the same way.
-        if connection in _owners or not (connection.atomic_blocks and connection.atomic_blocks[-1]._from_testcase):
+        # A branch's own block has that mark too.
+        if connection in owners or not (connection.atomic_blocks and connection.atomic_blocks[-1]._from_testcase):
             return await self.begin(scope, cleanup)
         require_postgresql(connection.vendor)
-        _guard_connections()
-        return _TestCaseTransaction(connection, scope, cleanup)
-
-
-class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
-    """An `atomic` block. Its cleanup discards unprepared work, restores the connection and then leaves the block."""
-
-    def __init__(self, connection: BaseDatabaseWrapper, scope: Scope, cleanup: AsyncExitStack) -> None:
-        def reject() -> None:
-            raise ended_by_application(scope)
-
-        self.db = connection
-        self._scope = scope
-        self._prepared = False
-        self._left_pool = False
-        block = transaction.atomic(connection.alias)
-        # Library internals: `_from_testcase`.
-        # Django lets `atomic(durable=True)` set a savepoint directly inside a block with this mark.
-        block._from_testcase = True
-        cleanup.enter_context(block)
-        self._earlier_callbacks = len(connection.run_on_commit)
-        cleanup.callback(self._mark_outcome)
-        _owners[connection] = scope
-        cleanup.callback(_owners.pop, connection)
-        # Library internals: the connection's own methods are replaced during the branch.
-        # These calls must fail the transaction even if the application catches their exception.
-        for method in ("commit", "rollback", "close"):
-            setattr(connection, method, reject)
-            cleanup.callback(delattr, connection, method)
-        cleanup.push_async_callback(self._discard)
-
-    def _mark_outcome(self) -> None:
-        """Makes `atomic` roll back the empty transaction that remains. A commit would run `on_commit` too early."""
-        self.db.set_rollback(True)
-        # Library internals: `closed_in_transaction`.
-        # `atomic` then drops the connection, instead of returning it to the pool again.
-        self.db.closed_in_transaction |= self._left_pool
-
-    async def leave_pool(self) -> None:
-        if pool := getattr(self.db, "pool", None):
-            self._left_pool = return_closed(pool, self.db.connection)
-
-    async def _discard(self) -> None:
-        if not self._prepared:
-            self._scope.has_own_commit = self._scope.savepoints.written and not self.db.settings_dict["ATOMIC_REQUESTS"]
-            await discard(self.query, self.db.connection.close)
-
-    @property
-    def driver_connection(self) -> Any:
-        return self.db.connection
-
-    async def query(self, sql: str) -> Any:
-        # Library internals: the raw connection runs the client's statements without the guard.
-        with self.db.wrap_database_errors:
-            return first_value(self.db.connection, sql)
-
-    async def query_later(self, sql: str) -> Any:
-        with closing(connections[self.db.alias]) as connection:
-            return first_value(connection, sql)
-
-    async def prepare(self, sql: str) -> None:
-        await self.query(f"{sql}; BEGIN READ ONLY")
-        self._prepared = True
-
-    async def before_prepare(self) -> Sequence[Callback]:
-        # Library internals: `needs_rollback`, and `run_on_commit`, whose callbacks wait for the outcome.
-        if self.db.needs_rollback:
-            raise self._scope.abort(
-                "Django marked the branch for rollback, after `set_rollback` or a caught SQL error. "
-                "Use a savepoint (`atomic`) around a statement that may fail."
-            )
-        added = self.db.run_on_commit[self._earlier_callbacks :]
-        return [callback for _, callback, _ in added]
-
-
-class _TestCaseTransaction(_Transaction):
-    """A savepoint in the transaction that Django's TestCase rolls back after the test."""
-
-    async def restart(self) -> None:
-        return
-
-    async def commit(self) -> None:
-        await self.query("SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED")
-        del self.db.run_on_commit[self._earlier_callbacks :]
-        self._prepared = True
-
-    def _mark_outcome(self) -> None:
-        self.db.set_rollback(not self._prepared)
-
-    async def _discard(self) -> None:
-        return
+        guard_connections()
+        return FixtureTransaction(connection, scope, cleanup)
 
 
 class AssentMiddleware:
@@ -197,7 +97,7 @@ class AssentMiddleware:
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponseBase]) -> None:
         self._get_response = get_response
-        connection_created.connect(_on_connect)
+        connection_created.connect(on_connect)
 
     @without_other_request()
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
@@ -210,7 +110,7 @@ class AssentMiddleware:
             call = Call(request.method, request.path, request.headers.get)
         except RejectedError as error:
             return _problem(error)
-        _guard_connections()
+        guard_connections()
         try:
             return self._serve(call, request)
         except BaseException:
@@ -243,7 +143,11 @@ class AssentMiddleware:
         return _problem(rejection) if (rejection := call.as_rejection(error)) else None
 
     def process_view(self, request: HttpRequest, view: object, *_: object) -> HttpResponse | None:
-        """Opens the branch of a decorated method before ATOMIC_REQUESTS begins, which then only sets a savepoint."""
+        """Opens the branch of a class-based view whose method has `@branch`, if ATOMIC_REQUESTS applies to that view.
+
+        A method's decorator cannot exempt the view, and a branch cannot open inside the view's `atomic` block. The
+        branch therefore opens first, and that block only sets a savepoint in it.
+        """
         declared = declaration_of(_method_of(view, request.method.lower()))
         if not (declared and isinstance(database := declared.client.require_participant().database, Django)):
             return None
@@ -312,8 +216,10 @@ def branch[F: Callable[..., Any]](assent: Assent[Any], *, outside: Outside = "re
                 # The ORM's asynchronous methods then run on this thread, which has the branch's connection.
                 work = functools.partial(async_to_sync(await_handler), work)
             if not declared.covers(Call.current(_SETUP)):
-                atomic = isinstance(database, Django) and _has_atomic_requests(handler, database.using)
-                return transaction.atomic(cast(Django, database).using)(work)() if atomic else work()
+                # The view is exempt from ATOMIC_REQUESTS, so a plain request gets its `atomic` block here.
+                if isinstance(database, Django) and _has_atomic_requests(handler, database.using):
+                    work = transaction.atomic(database.using)(work)
+                return work()
             call = declared.apply(Call.current(_SETUP))
             return run_blocking_handler(call, assent, work, _problem)
 
@@ -328,31 +234,3 @@ def branch[F: Callable[..., Any]](assent: Assent[Any], *, outside: Outside = "re
 
 def _problem(error: RejectedError) -> HttpResponse:
     return HttpResponse(problem_body(error), status=error.status, content_type=PROBLEM_TYPE)
-
-
-def _guard_statement(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: dict[str, Any]) -> Any:
-    connection = context["connection"]
-    owner = _owners.get(connection)
-    if not (owner or current_scope()):
-        return execute(sql, params, many, context)
-    raw = RawConnection.of(connection.connection) if connection.vendor == "postgresql" else None
-    with blocking_guard(str(sql), owner, raw):
-        return execute(sql, params, many, context)
-
-
-def _on_connect(connection: BaseDatabaseWrapper, **_: object) -> None:
-    record_process(vars(connection))
-    _guard_connection(connection)
-
-
-def _guard_connection(connection: BaseDatabaseWrapper) -> None:
-    # Library internals: `execute_wrappers` guards a connection for its whole life.
-    if _guard_statement not in connection.execute_wrappers:
-        # `execute_wrapper` removes the last entry when its block ends.
-        connection.execute_wrappers.insert(0, _guard_statement)
-
-
-def _guard_connections() -> None:
-    """Covers the connections that this thread opened before the adapter or the middleware was created."""
-    for connection in connections.all(initialized_only=True):
-        _guard_connection(connection)

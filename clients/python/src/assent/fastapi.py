@@ -74,7 +74,8 @@ def branch[F: Callable[..., Any]](
         original = inspect.unwrap(handler)
         if inspect.isgeneratorfunction(original) or inspect.isasyncgenfunction(original):
             raise TypeError("A branch cannot stream its response. Return the complete body.")
-        if any(map(inspect.iscoroutinefunction, (handler, original))) != isinstance(assent, AsyncAssent):
+        is_async = any(map(inspect.iscoroutinefunction, (handler, original)))
+        if is_async != isinstance(assent, AsyncAssent):
             raise TypeError(
                 "An `async def` handler needs AsyncAssent, and a `def` handler needs Assent. "
                 "Declare the handler with `def` if its session is synchronous: waiting for a row lock would block the "
@@ -140,23 +141,30 @@ async def _serve(declared: Declaration, handler: Callable[[], Any], tasks: Backg
     await admission.get().for_branch(assent)
     if isinstance(assent, Assent):
         work = functools.partial(run_blocking_handler, call, assent, handler, problem)
-        # An open branch can hold locks for which all threads of the default limiter wait.
+        # An open branch gets a thread of its own, because all threads of the default limiter may wait for its locks.
         limiter = anyio.CapacityLimiter(1) if call.client or call.held else None
         result = await uninterrupted(anyio.to_thread.run_sync(work, limiter=limiter))
     else:
         result = await run_handler(call, assent, handler, problem)
     if isinstance(result, StreamingResponse | FileResponse):
         raise call.reject_streaming()
-    # Library internals: the background tasks are taken away, so that they wait for the commit.
-    background: BackgroundTask | None = BackgroundTasks(tasks.tasks) if tasks.tasks else None
-    if isinstance(result, Response) and result.background not in (None, tasks):
-        background, result.background = result.background, None
-    tasks.tasks = []
+    background = _take_background(result, tasks)
     if call.scope and background:
         call.scope.callbacks.append(_on_this_loop(background) if isinstance(assent, Assent) else background)
     return result
 
 
+def _take_background(result: object, tasks: BackgroundTasks) -> BackgroundTask | None:
+    """Removes and returns the tasks that FastAPI would run after the response. A response's own task has priority."""
+    # Library internals: the background tasks are taken away, so that they wait for the commit.
+    background: BackgroundTask | None = BackgroundTasks(tasks.tasks) if tasks.tasks else None
+    if isinstance(result, Response) and result.background not in (None, tasks):
+        background, result.background = result.background, None
+    tasks.tasks = []
+    return background
+
+
 def _on_this_loop(task: BackgroundTask) -> Callable[[], None]:
+    """Lets a blocking client, whose callbacks run on threads, run the task on the request's event loop."""
     loop = asyncio.get_running_loop()
     return lambda: asyncio.run_coroutine_threadsafe(task(), loop).result()

@@ -148,7 +148,8 @@ def _wsgi_app(flask: Flask, app: WSGIApplication, environ: WSGIEnvironment, star
 
     def start_response(status: str, fields: list[tuple[str, str]], *error: Any) -> Callable[[bytes], object]:
         headers, code = Headers(fields), int(status.partition(" ")[0])
-        status = status if call.seal(code, headers) == code else "500 INTERNAL SERVER ERROR"
+        if call.seal(code, headers) != code:
+            status = "500 INTERNAL SERVER ERROR"
         return start(status, headers.to_wsgi_list(), *error)
 
     body = _serve_in_transaction(call, app, environ, start_response) if call.scope else app(environ, start_response)
@@ -190,7 +191,7 @@ def _full_dispatch_request(dispatch: Callable[..., Response], *args: object) -> 
         run_blocking(call.finish(error))
         raise
     if call.client and response.is_streamed and response.status_code < 300:
-        call.reject_streaming()
+        call.reject_streaming()  # Fails the scope, so that `finish` rolls back.
     if rejection := run_blocking(call.finish(response.status_code)):
         response = _problem(rejection)
     # Work without a caller's transaction has committed by now. The callbacks of a branch wait for the teardown.
@@ -208,12 +209,13 @@ def _open_for_hook(call: Call, declared: Declaration, connection: object) -> Non
 def _handle_user_exception(handle: Callable[..., Any], *args: Any) -> Any:
     """Rolls back the branch of a hook that has failed, whatever the error handler responds."""
     call: Call | None = request.environ.get(_CALL)
-    if call and (rejection := call.as_rejection(args[-1])):
-        return _problem(rejection)
     if call:
-        call.record_escape(args[-1])
-    if call and call.client:
-        call.require_scope().fail(args[-1])
+        error = args[-1]
+        if rejection := call.as_rejection(error):
+            return _problem(rejection)
+        call.record_escape(error)
+        if call.client:
+            call.require_scope().fail(error)
     return handle(*args)
 
 

@@ -1,4 +1,11 @@
-"""Branches on a psycopg connection pool."""
+"""Branches on a psycopg connection pool.
+
+Both adapters replace `getconn` and `putconn` of the application's pool. `getconn` guards the statements of every
+connection. To a dependency that `db_dependency` wraps, it returns the `ConnectionHandle` of the request's branch
+instead, which `putconn` keeps out of the pool.
+
+`begin` uses the ordinary connection that the request already has (its *loan*), or else takes one from the pool.
+"""
 
 from contextlib import AsyncExitStack
 from typing import Any
@@ -13,7 +20,7 @@ from ._database.loans import take_loan, take_offer
 from ._database.statements import HAS_WORK, WRITTEN
 from ._errors import UsageError
 from ._psycopg.cursors import AsyncCursorGuard, BlockingCursorGuard, guard_cursors, raw_value
-from ._psycopg.transaction import ConnectionHandle, PsycopgTransaction, replaced
+from ._psycopg.transaction import ConnectionHandle, PsycopgTransaction, replaced_connections
 from ._scopes.scope import Scope
 
 __all__ = ["AsyncPsycopg", "Psycopg"]
@@ -43,7 +50,7 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
         def putconn(conn: C) -> None:
             if isinstance(conn, ConnectionHandle):
                 conn.close()
-            elif conn not in replaced:
+            elif conn not in replaced_connections:
                 put(conn)
 
         vars(pool).setdefault("getconn", getconn)
@@ -59,6 +66,7 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
         return connection
 
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[C]:
+        # A stack of its own, because a held branch keeps the connection after `cleanup` has ended the call.
         release = await cleanup.enter_async_context(AsyncExitStack())
         require_own_pool(self._pool)
         if connection := take_loan(self, release):
@@ -105,7 +113,7 @@ class AsyncPsycopg[C: AsyncConnection[Any]](AsyncDatabase[C]):
         async def putconn(conn: C) -> None:
             if isinstance(conn, ConnectionHandle):
                 await conn.close()
-            elif conn not in replaced:
+            elif conn not in replaced_connections:
                 await put(conn)
 
         vars(pool).setdefault("getconn", getconn)

@@ -45,7 +45,7 @@ class AssentAdapter(HTTPAdapter):
 
     @property
     def max_retries(self) -> Retry:
-        """A retry would hide the attempt before it, which may have done its work."""
+        """Disables retries in a transaction or saga. One would hide the attempt before it, which may have done work."""
         # Library internals: `HTTPAdapter.max_retries` is a plain attribute.
         return Retry(0, read=False) if current_propagation() else self._retries
 
@@ -58,29 +58,23 @@ class AssentAdapter(HTTPAdapter):
     ) -> Response:
         if not (propagation := current_propagation()):
             return super().send(request, stream, timeout, *args, **kwargs)
+        # `Propagation` works with the types of httpx, so `call` and `result` mirror the request and its response.
         call = httpx.Request(str(request.method), str(request.url))
         call.headers = httpx.Headers(dict(request.headers), encoding="latin-1")
         call.extensions["timeout"] = _timeouts(timeout)
         with propagation.call(call) as record:
             attempt: httpx.Request | None = call
             while attempt:
-                # The application can send its request again, and a redirect copies it.
-                sent = request.copy()
-                sent.headers = CaseInsensitiveDict(attempt.headers)
-                sent.url = request.url if attempt.url == call.url else str(attempt.url)
+                sent = _copy_for_attempt(request, call, attempt)
                 if (stubbed := self._respond_in_test(sent)) is None:
                     timeouts = tuple(attempt.extensions["timeout"].values())
                     response = super().send(sent, stream, timeouts, *args, **kwargs)
                 else:
                     response = stubbed
-                result = httpx.Response(response.status_code, headers=httpx.Headers(dict(response.headers), "latin-1"))
-                if stream and is_problem(result, call.method):
-                    if response.status_code == 409:  # Any other problem would only add to a message.
-                        read_problem(result, _peek(response, call.method))
-                elif is_problem(result, call.method):
-                    result.headers.pop("Content-Encoding", None)  # requests has decoded the content.
-                    read_problem(result, response.content)
-                attempt = propagation.resend(attempt, result) if isinstance(request.body, str | bytes | None) else None
+                result = _mirror_response(response, call.method, stream=stream)
+                # A call that has reached the wrong instance is sent again, unless its body can be read only once.
+                repeatable = isinstance(request.body, str | bytes | None)
+                attempt = propagation.resend(attempt, result) if repeatable else None
             record(result)
         _watch_body(response, propagation, call)
         return response
@@ -93,6 +87,27 @@ class AssentAdapter(HTTPAdapter):
         reply = respond(httpx.Request(str(request.method), str(request.url), headers=headers, content=request.body))
         raw = HTTPResponse(io.BytesIO(reply.read()), dict(reply.headers), reply.status_code, preload_content=False)
         return self.build_response(request, raw)
+
+
+def _copy_for_attempt(request: PreparedRequest, call: httpx.Request, attempt: httpx.Request) -> PreparedRequest:
+    """Leaves the original without the client's headers, because the application or a redirect can send it again."""
+    sent = request.copy()
+    sent.headers = CaseInsensitiveDict(attempt.headers)
+    sent.url = request.url if attempt.url == call.url else str(attempt.url)
+    return sent
+
+
+def _mirror_response(response: Response, method: str, *, stream: bool) -> httpx.Response:
+    """Copies the status and the headers, and the body only if it describes a problem that the client needs."""
+    result = httpx.Response(response.status_code, headers=httpx.Headers(dict(response.headers), "latin-1"))
+    if not is_problem(result, method):
+        return result
+    if not stream:
+        result.headers.pop("Content-Encoding", None)  # requests has decoded the content.
+        read_problem(result, response.content)
+    elif response.status_code == 409:  # Any other problem would only add to a message.
+        read_problem(result, _peek(response, method))
+    return result
 
 
 def _timeouts(timeout: Any) -> dict[str, float | None]:

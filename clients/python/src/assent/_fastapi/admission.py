@@ -18,6 +18,7 @@ class Admission:
     """Belongs to one request. Only the first wait counts, so dependencies and the handler can each ask for it."""
 
     def __init__(self, call: Call, request: Scope, until_finished: ExitStack, until_sent: ExitStack) -> None:
+        """The middleware closes `until_finished` after `Call.finish`, and `until_sent` after the response."""
         self._call = call
         self._request = request
         self._until_finished = until_finished
@@ -25,8 +26,9 @@ class Admission:
         self._admitted = False
 
     async def for_branch(self, client: Client[Any, Any]) -> None:
+        """Waits at the `Holder` if the client holds branches. Otherwise, a blocking client waits at the `Gate`."""
         call, scope = self._call, self._call.scope
-        # Opening the branch rejects a request without a transaction, and a circular call.
+        # A request without a transaction and a circular call need no wait, because opening the branch rejects them.
         if self._admitted or not scope or client.require_participant().id in scope.waiting:
             return
         self._admitted = True
@@ -41,6 +43,7 @@ class Admission:
             self._until_sent.callback(await Gate.of_this_loop().enter_branch(scope.remaining))
 
     async def for_other_route(self, client: Client[Any, Any]) -> None:
+        """Waits at the `Gate` if a route without `@branch` could block the event loop on a branch's lock."""
         # In a caller's transaction, such a route can neither write nor lock a row.
         if self._admitted or self._call.scope or not isinstance(client, Assent):
             return

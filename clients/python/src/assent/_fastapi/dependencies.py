@@ -26,7 +26,8 @@ _MAX_WAITING_THREADS = 40
 class DbDependencies[D]:
     """Has one method for each source of the session: the client, the application's dependency, or a test's override.
 
-    On a `@branch` route, each opens the branch. On any other route, the session becomes the request's loan.
+    On a `@branch` route, each opens the branch. On any other route, the session becomes the request's *loan*, which
+    its `transaction()` blocks use instead of a second connection.
     """
 
     def __init__(self, assent: Client[D, Any]) -> None:
@@ -71,11 +72,13 @@ class DbDependencies[D]:
             request: HTTPConnection, _: Annotated[None, Depends(offer)], db: Annotated[Any, Depends(dependency)]
         ) -> AsyncIterator[D]:
             if not (call := self._branch_call(request)):
-                if CALLS in request.scope and request.scope["type"] == "http" and issubclass(type(db), database.kinds):
+                has_call = CALLS in request.scope and request.scope["type"] == "http"
+                if has_call and issubclass(type(db), database.kinds):
                     Call.current(SETUP).loans.adopt(database, db)
                 yield db
                 return
-            if call.loans.offers.pop(database.pool, None) or not (database.pool or database.can_adopt(db)):
+            offer_ignored = call.loans.offers.pop(database.pool, None)
+            if offer_ignored or not (database.pool or database.can_adopt(db)):
                 raise UsageError(
                     "The dependency that `db_dependency` wraps must provide a session of the client's kind, or take "
                     "its connection from the client's pool. Every route and dependency must use the wrapped one."
@@ -107,7 +110,9 @@ class DbDependencies[D]:
         return call
 
     async def _wait_for(self, steps: Coroutine[Any, Any, Any]) -> Any:
-        if Call.current(SETUP).held:  # The waiting requests may need this branch's connection or locks.
+        """Runs steps that may wait for a connection. For a blocking client, they run on a separate set of threads."""
+        # A held branch must not queue for those threads, whose requests may be waiting for its connection or locks.
+        if Call.current(SETUP).held:
             return await run_to_end(self._assent, steps)
         if not (limiter := self._waiting.get(None)):
             self._waiting.set(limiter := anyio.CapacityLimiter(_MAX_WAITING_THREADS))

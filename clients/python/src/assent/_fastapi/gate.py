@@ -37,6 +37,8 @@ class _Turn:
 
 
 class Gate:
+    """Belongs to one event loop. Each `enter_` method waits for a turn, and returns the function that ends it."""
+
     def __init__(self) -> None:
         self._running: set[_Turn] = set()
         self._waiting: list[_Turn] = []
@@ -69,7 +71,7 @@ class Gate:
         try:
             async with asyncio.timeout(patience):
                 await turn.started.wait()
-        except TimeoutError:
+        except TimeoutError:  # The work runs anyway. `started` stays unset, which tells the caller to warn.
             self._running.add(turn)
             self._waiting = [other for other in self._waiting if other is not turn]
             self._advance()
@@ -85,12 +87,16 @@ class Gate:
 
     def _advance(self) -> None:
         """Starts the kind that has waited longest, unless the other kind is running."""
-        if self._waiting and all(turn.is_branch == self._waiting[0].is_branch for turn in self._running):
-            for turn in self._waiting:
-                if turn.is_branch == self._waiting[0].is_branch:
-                    self._running.add(turn)
-                    turn.started.set()
-            self._waiting = [turn for turn in self._waiting if turn not in self._running]
+        if not self._waiting:
+            return
+        branches_are_next = self._waiting[0].is_branch
+        if any(turn.is_branch != branches_are_next for turn in self._running):
+            return
+        for turn in self._waiting:
+            if turn.is_branch == branches_are_next:
+                self._running.add(turn)
+                turn.started.set()
+        self._waiting = [turn for turn in self._waiting if turn not in self._running]
 
 
 _gate: RunVar[Gate] = RunVar("assent.gate")
@@ -122,6 +128,7 @@ def _passes_session_to_loop(dependant: Dependant) -> bool:
 
 @functools.lru_cache(maxsize=256)
 def _warn_of_blocking_route(path: str) -> None:
+    """The cache limits the warning to one for each path."""
     log.warning(
         "%r uses a synchronous session in `async def`, so it takes turns with branches, and a wait has reached its "
         "limit. If it needs a branch's lock now, it blocks this process. Declare it and its dependencies with `def`.",

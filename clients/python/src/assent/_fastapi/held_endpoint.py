@@ -18,7 +18,7 @@ from .threads import run_to_end
 _MAX_MESSAGES = 256
 _MAX_BYTES = 512 * 1024
 _PATIENCE = 5.0
-# One prepare can wait for a lock of another, which is released only after that one's reply.
+# The first reply cannot wait for all others: one prepare may need a lock of a branch that commits only after its reply.
 _PATIENCE_AFTER_FIRST = 0.02
 
 
@@ -34,19 +34,27 @@ async def serve_messages(request: Request, send: Send) -> None:
         raise RejectedError(401, "unauthenticated", detail)
     tasks = {}
     for message in await _read_messages(request):
-        key = str(message.get("transaction"))
-        named = [holder for holder in addressed if holder.participant.id == message.get("branch")]
-        if named and TRANSACTION_ID.fullmatch(key) and message.get("type") in ("PREPARE", "ABORT"):
-            holder = next((holder for holder in named if holder.knows(key)), named[0])
+        if holder := _recipient(message, addressed):
             tasks[asyncio.create_task(_reply(holder, message))] = holder
     if tasks:
         await asyncio.wait(tasks, timeout=_PATIENCE, return_when=asyncio.FIRST_COMPLETED)
-        for late in (await asyncio.wait(tasks, timeout=_PATIENCE_AFTER_FIRST))[1]:
+        _, pending = await asyncio.wait(tasks, timeout=_PATIENCE_AFTER_FIRST)
+        for late in pending:
             late.cancel()  # The prepare itself continues, and the coordinator repeats its message.
             del tasks[late]
     await JSONResponse({"replies": [task.result() for task in tasks]})(request.scope, request.receive, send)
     for task, holder in tasks.items():
         holder.replied(task.result()["transaction"])
+
+
+def _recipient(message: Json, candidates: list[Holder]) -> Holder | None:
+    """Returns the holder that handles a message, or None if the message is invalid or names another participant."""
+    key = str(message.get("transaction"))
+    named = [holder for holder in candidates if holder.participant.id == message.get("branch")]
+    if not (named and TRANSACTION_ID.fullmatch(key) and message.get("type") in ("PREPARE", "ABORT")):
+        return None
+    # Several clients can have the same participant ID.
+    return next((holder for holder in named if holder.knows(key)), named[0])
 
 
 async def _accepts(holder: Holder, request: Request) -> bool:

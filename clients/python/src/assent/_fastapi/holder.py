@@ -1,5 +1,9 @@
 """The held branches of one client in this process: admits their calls, and prepares or discards them.
 
+A *held* branch stays open between the calls of its transaction, until a coordinator sends PREPARE or ABORT. It has a
+`_Slot` for that time, whose lock runs the calls one after another. It also takes a *place*, of which there are
+`max_held_branches`, so that open branches cannot use up the connection pool.
+
 All methods run on the event loop, so a waiting call occupies no thread.
 """
 
@@ -43,16 +47,25 @@ class _Slot:
     branch: HeldBranch[Any]
     # Belongs to the running call, or to `ending`.
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
+    # The call that is running.
     running: Scope | None = None
-    waiting: int = 0
+    waiting_calls: int = 0
     has_place: bool = False
     leave_gate: Leave = lambda: None
+    # Discards the branch at its deadline.
     timer: asyncio.TimerHandle | None = None
+    # Prepares the branch, or rolls it back if its scope has failed.
     ending: asyncio.Task[None] | None = None
+
+    @property
+    def is_preparing(self) -> bool:
+        return self.ending is not None and not self.branch.scope.failure
 
 
 @dataclass(frozen=True)
 class _Prepared:
+    """The memory of a prepared branch, with which the holder answers a repeated PREPARE and rejects further calls."""
+
     token: str | None
     calls: int
     leave_gate: Leave
@@ -93,6 +106,7 @@ class Holder:
                 raise RejectedError(409, "transaction-over", f"The branch has rolled back. {describe(failure)}")
             if self._slots.get(call.id) is slot and not slot.ending:
                 break
+            # The slot has been removed or has begun to end during the wait.
             slot.lock.release()
         slot.running = call
         try:
@@ -104,13 +118,15 @@ class Holder:
         return slot.branch, lambda: self._release(slot)
 
     def _find(self, call: Scope, path: str) -> _Slot | None:
+        """Returns the call's slot, if it has one. Rejects a call that cannot continue the branch in this process."""
+        # `listed` is this participant's branch as the caller knows it from earlier calls.
         listed, slot = call.listed.get(self.participant.id), self._slots.get(call.id)
         if listed and not str(listed.token).startswith(self._options.token_prefix):
             detail = f"Two databases have the ID {self.participant.id}, or its instances differ in `resolver`."
             raise RejectedError(409, "branch-conflict", detail)
         if listed and listed.endpoint != self._options.endpoint:
             raise BranchElsewhereError(instanceUrl=origin_of(listed.endpoint), instance=path)
-        if call.id in self._prepared or (slot and slot.ending and not slot.branch.scope.failure):
+        if call.id in self._prepared or (slot and slot.is_preparing):
             raise RejectedError(409, "branch-prepared", "The transaction is committing, and accepts no more calls.")
         if listed and not (slot and slot.branch.entry.token == listed.token):
             raise RejectedError(409, "branch-lost", _LOST)
@@ -124,18 +140,18 @@ class Holder:
         return slot
 
     async def _wait_for_earlier_calls(self, slot: _Slot, call: Scope) -> None:
-        if slot.waiting >= _MAX_WAITING_CALLS:
+        if slot.waiting_calls >= _MAX_WAITING_CALLS:
             raise RejectedError(
-                503, "not-ready", f"{slot.waiting} calls are waiting for the branch. Send fewer at once."
+                503, "not-ready", f"{slot.waiting_calls} calls are waiting for the branch. Send fewer at once."
             )
-        slot.waiting += 1
+        slot.waiting_calls += 1
         try:
             async with asyncio.timeout(call.remaining):
                 await slot.lock.acquire()
         except TimeoutError as error:
             raise RejectedError(409, "transaction-over", "The deadline passed during an earlier call.") from error
         finally:
-            slot.waiting -= 1
+            slot.waiting_calls -= 1
 
     async def _take_place(self, slot: _Slot, call: Scope) -> None:
         try:
@@ -150,8 +166,9 @@ class Holder:
             slot.leave_gate = await Gate.of_this_loop().enter_branch(call.remaining)
 
     def _release(self, slot: _Slot) -> None:
+        """Ends a call's turn."""
         slot.running = None
-        if not slot.branch.first:
+        if not slot.branch.first:  # No call has succeeded, so the branch has no connection to keep.
             self._remove(slot)
             slot.leave_gate()
         elif slot.branch.scope.failure or not slot.branch.entry.calls:
@@ -171,7 +188,7 @@ class Holder:
             self._places.release()
 
     def _expire(self, slot: _Slot) -> None:
-        """A running call may never end. It loses its connection (see `Expiry`), and so needs no place."""
+        """Frees the place without waiting for a running call, which may never end. `Expiry` takes its connection."""
         self._discard(slot, "The deadline has passed. Increase the timeout, or do less work.")
         self._free_place(slot)
         slot.leave_gate()
@@ -210,7 +227,7 @@ class Holder:
             known = self._prepared.get(transaction_id)
             return _mismatch(known.token, known.calls, token, calls) if known else _LOST
         entry, scope = slot.branch.entry, slot.branch.scope
-        busy = "A call was still running at the commit." if slot.running or slot.waiting else None
+        busy = "A call was still running at the commit." if slot.running or slot.waiting_calls else None
         if reason := _mismatch(entry.token, entry.calls, token, calls) or busy:
             self._discard(slot, reason)
             return reason
@@ -222,6 +239,7 @@ class Holder:
             self._discard(slot, "The transaction has aborted.")
 
     def replied(self, transaction_id: str) -> None:
+        """Records that the reply to PREPARE has been sent, so the branch no longer needs the event loop."""
         if known := self._prepared.get(transaction_id):
             known.leave_gate()
 
@@ -243,6 +261,7 @@ class Holder:
             for slot in self._slots.values():
                 if slot.branch.scope.failure:
                     self._discard(slot, "A call has failed.")
+            # Only a branch that has been open for a whole interval is worth a request.
             if lasting := [key for key in earlier if key in self._slots][:_MAX_LOOKUPS]:
                 with suppress(Exception):  # The deadline still ends these branches.
                     await self._look_up(lasting)
@@ -256,6 +275,7 @@ class Holder:
 
 
 def _mismatch(token: str | None, calls: int, expected_token: object, expected_calls: object) -> str | None:
+    """Returns the reason for a NO vote if the branch is not the one that the initiator has seen."""
     if token != expected_token:
         return _LOST
     if calls != expected_calls:

@@ -37,9 +37,12 @@ from .overrides import watch_overrides
 from .threads import run_to_end
 
 SETUP = "Call assent.fastapi.install(app)."
-# The keys in the ASGI scope through which the layers share their state.
+# The keys in the ASGI scope through which the layers share their state. `HeaderMiddleware` creates all three values.
+# A list to which `BranchMiddleware` adds the request's `Call`.
 CALLS = "assent.calls"
+# An ExitStack that closes when the application has returned.
 _CLEANUP = "assent.cleanup"
+# An ExitStack that closes at the same time, or earlier when the response of a branch has been sent.
 _UNTIL_SENT = "assent.until_sent"
 
 
@@ -64,7 +67,7 @@ class _InitiatedTransactions:
         self._scopes: list[AssentScope] = []
 
     def add(self, scope: AssentScope) -> None:
-        if current_task() in (None, self._task):
+        if current_task() in (None, self._task):  # The transaction of another task may outlast the response.
             self._scopes = [other for other in self._scopes if not other.ended] + [scope]
 
     def require_ended(self) -> None:
@@ -74,6 +77,36 @@ class _InitiatedTransactions:
                     "The response would be sent before the transaction has committed or the saga has closed. "
                     "Put the block in the path operation, not in a dependency."
                 )
+
+
+class _HeldResponse:
+    """Keeps back the response of a branch. Any other response passes, unless its request has broken a rule."""
+
+    def __init__(self, call: Call, initiated: _InitiatedTransactions, send: Send) -> None:
+        self.messages: list[Message] = []
+        self._call = call
+        self._initiated = initiated
+        self._send = send
+
+    @property
+    def status(self) -> int:
+        return next((message["status"] for message in self.messages if "status" in message), 500)
+
+    async def send(self, message: Message) -> None:
+        call, starts = self._call, message["type"] == "http.response.start"
+        if starts:
+            self._initiated.require_ended()
+            # Library internals: this finds a rejection that an exception handler has turned into a success.
+            # Starlette sends an exception handler's response while it is still handling the exception.
+            call.record_escape(sys.exception())
+        if call.client or call.routing_rejection:
+            if message.get("more_body"):
+                raise call.reject_streaming()
+            self.messages.append(message)
+        elif starts and (failure := await _finish(call, message["status"])):
+            raise failure
+        else:
+            await self._send(message)
 
 
 class BranchMiddleware:
@@ -93,30 +126,14 @@ class BranchMiddleware:
         except RejectedError as error:
             return await problem(error)(scope, receive, send)
         scope[CALLS].append(call)
-        follows_call = any(holder.knows(call.scope.id) for holder in holders()) if call.scope else False
-        held: list[Message] = []
+        branch_existed = any(holder.knows(call.scope.id) for holder in holders()) if call.scope else False
         initiated = _InitiatedTransactions()
-
-        async def hold(message: Message) -> None:
-            if message["type"] == "http.response.start":
-                initiated.require_ended()
-                # Library internals: this finds a rejection that an exception handler has turned into a success.
-                # Starlette sends an exception handler's response while it is still handling the exception.
-                call.record_escape(sys.exception())
-            if call.client or call.routing_rejection:
-                if message.get("more_body"):
-                    raise call.reject_streaming()
-                held.append(message)
-            elif message["type"] == "http.response.start" and (failure := await _finish(call, message["status"])):
-                raise failure
-            else:
-                await send(message)
-
+        response = _HeldResponse(call, initiated, send)
         with ExitStack() as until_finished:
             waits = Admission(call, scope, until_finished, scope[_UNTIL_SENT])
             try:
                 with call.serving(), using(on_begin, initiated.add), using(admission, waits):
-                    await self.app(scope, receive, hold)
+                    await self.app(scope, receive, response.send)
             except BaseException as error:
                 responded = call.finished
                 call.record_escape(error)
@@ -124,15 +141,14 @@ class BranchMiddleware:
                 if responded or not (rejection := call.as_rejection(error)):
                     raise
             else:
-                status = next((message["status"] for message in held if "status" in message), 500)
-                rejection = await _finish(call, status) or call.routing_rejection
-        is_later_call = follows_call or (call.held and call.held.entry.calls > 1)
+                rejection = await _finish(call, response.status) or call.routing_rejection
+        is_later_call = branch_existed or (call.held and call.held.entry.calls > 1)
         if is_later_call and call.scope and call.scope.read_outside_branch:
             self._warn_of_stale_read(scope, call.scope.id)
         if rejection:
             return await problem(rejection)(scope, receive, send)
         try:
-            for message in held:
+            for message in response.messages:
                 await send(message)
         finally:
             if call.has_callbacks:
@@ -162,7 +178,7 @@ class ErrorMiddleware:
         try:
             await self.app(scope, receive, send)
         except Exception:
-            if calls:
+            if calls:  # The handler runs after this method has raised, so the request's context must outlast it.
                 cleanup.enter_context(calls[-1].serving())
             raise
 
@@ -202,8 +218,10 @@ class HeaderMiddleware:
                 if (call.scope or call.saga) and message["status"] == 500 and scope.get("http_version") == "1.1":
                     headers["Connection"] = "close"
             await send(message)
-            if message["type"] == "http.response.body" and not message.get("more_body") and calls and calls[-1].client:
-                until_sent.close()  # Any other route may still use its session, in a teardown or a background task.
+            is_last = message["type"] == "http.response.body" and not message.get("more_body")
+            # Only a branch is done by now. Any other route may still use its session, in a teardown or a later task.
+            if is_last and calls and calls[-1].client:
+                until_sent.close()
 
         with ExitStack() as cleanup, ExitStack() as until_sent:
             scope[_CLEANUP], scope[_UNTIL_SENT] = cleanup, until_sent

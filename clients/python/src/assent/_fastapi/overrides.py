@@ -1,4 +1,8 @@
-"""Finds the session that an entry of FastAPI's `dependency_overrides` puts in the place of `db_dependency`."""
+"""Finds the session that an entry of FastAPI's `dependency_overrides` puts in the place of `db_dependency`.
+
+A test that overrides the dependency bypasses the code that opens the branch on the request's session. Each
+`db_dependency` therefore carries an *adopter*, which does that for another session, and each override is wrapped in it.
+"""
 
 import functools
 from collections.abc import AsyncIterator, Callable
@@ -28,7 +32,7 @@ def is_db_dependency(dependency: object) -> bool:
 def watch_overrides(overrides: dict[Callable[..., Any], Callable[..., Any]]) -> None:
     """Wraps each override that replaces a `db_dependency`, or a dependency that uses one. Its value stays the same."""
     for dependency, override in list(overrides.items()):
-        # FastAPI would apply the overrides again to the wrapper's own dependency.
+        # An override that is itself overridden stays as it is, because FastAPI would replace it inside the wrapper.
         if hasattr(override, _WATCHED) or override in overrides:
             continue
         if adopt := _adopter_of(dependency):

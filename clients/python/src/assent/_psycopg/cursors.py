@@ -41,23 +41,31 @@ class _CursorGuard:
 
     @property
     def _base(self) -> Any:
+        """The cursor class that this mixin extends, which a type checker cannot know."""
         return super()
 
     def _guard(self, query: Any, *, streams: bool = False) -> Any:
+        """Returns the context manager that encloses a statement."""
         connection = self.connection
         if not (self._owner or current_scope()):
             return nullcontext()
-        if isinstance(query, bytes):
-            query = query.decode(errors="replace")
-        elif isinstance(query, composition.Composable):
-            query = query.as_string(connection)
-        elif not isinstance(query, str):
-            query = " ".join(query.strings)  # A template string.
+        sql = _text_of(query, connection)
+        # The guard can send statements of its own only if the connection is neither streaming nor in a pipeline.
         raw = None
         if not streams and connection.pgconn.pipeline_status == PipelineStatus.OFF:
             idle = connection.autocommit and connection.pgconn.transaction_status == TransactionStatus.IDLE
             raw = RawConnection(functools.partial(raw_value, connection), in_transaction=not idle)
-        return (guard if isinstance(connection, AsyncConnection) else blocking_guard)(query, self._owner, raw)
+        return (guard if isinstance(connection, AsyncConnection) else blocking_guard)(sql, self._owner, raw)
+
+
+def _text_of(query: Any, connection: Any) -> str:
+    if isinstance(query, bytes):
+        return query.decode(errors="replace")
+    if isinstance(query, composition.Composable):
+        return query.as_string(connection)
+    if isinstance(query, str):
+        return query
+    return " ".join(query.strings)  # A template string.
 
 
 class BlockingCursorGuard(_CursorGuard):

@@ -15,14 +15,15 @@ from .._runtime import run_blocking
 from .._scopes.scope import Scope
 from .cursors import owners, raw_value
 
-# The connections that their pool has already replaced. It would grow if it received one again.
-replaced: WeakSet[object] = WeakSet()
+# The connections of expired branches, which their pool has already replaced. It would grow if it received one again.
+replaced_connections: WeakSet[object] = WeakSet()
 
 
 class PsycopgTransaction[C](LocalTransaction[C]):
     """Runs in `block`, a psycopg transaction whose `force_rollback` stays set until the branch is prepared.
 
     Meanwhile, it replaces the connection's `commit`, `rollback`, `close` and `transaction`, so that none can end it.
+    `OwnTransactions` emulates the first two with a savepoint.
     """
 
     def __init__(self, pool: Any, connection: C, block: Any, scope: Scope, cleanup: AsyncExitStack) -> None:
@@ -32,7 +33,7 @@ class PsycopgTransaction[C](LocalTransaction[C]):
         self._scope = scope
         self._own = OwnTransactions(scope, self.query)
         # The number of the application's open `transaction()` blocks.
-        self._depth = 0
+        self._open_blocks = 0
         self._asynchronous = isinstance(connection, AsyncConnection)
         self._begin_nested = cast(Any, connection).transaction
         owners[connection] = scope
@@ -64,16 +65,17 @@ class PsycopgTransaction[C](LocalTransaction[C]):
         return PsycopgTransaction(self._pool, self._connection, self._block, scope, cleanup)
 
     def _run(self, steps: Coroutine[Any, Any, None]) -> Any:
+        """Runs the steps for a blocking connection. For an asynchronous one, the application awaits the result."""
         return steps if self._asynchronous else run_blocking(steps)
 
     async def _on_commit(self) -> None:
-        if self._depth:
+        if self._open_blocks:
             raise ended_by_application(self._scope)
         self._own.commit_requested = True
         await self._own.commit()
 
     async def _on_rollback(self) -> None:
-        if self._depth:
+        if self._open_blocks:
             raise ended_by_application(self._scope)
         if self._connection.autocommit and self._scope.savepoints.written:
             self._scope.misuse(
@@ -85,9 +87,13 @@ class PsycopgTransaction[C](LocalTransaction[C]):
         await self._own.rollback()
 
     async def _on_close(self) -> None:
-        """Leaves the connection to the client. An exception would hide the one that a `finally` block is handling."""
+        """Leaves the connection open, and fails the scope if a real `close()` would have discarded writes.
+
+        It raises nothing, because that would hide the exception that a `finally` block is handling.
+        """
         scope = self._scope
-        if scope.savepoints.written and not (scope.handler_returned or scope.ended or self._connection.autocommit):
+        writes_are_kept = scope.handler_returned or scope.ended or self._connection.autocommit
+        if scope.savepoints.written and not writes_are_kept:
             self._own.reject_close()
 
     @contextmanager
@@ -95,7 +101,7 @@ class PsycopgTransaction[C](LocalTransaction[C]):
         commits = self._is_idle()
         with ExitStack() as after, self._begin_nested(*args, **kwargs) as block, self._track(block, after):
             yield block
-        if commits and not self._depth:
+        if commits and not self._open_blocks:
             run_blocking(self._own.commit())
 
     @asynccontextmanager
@@ -105,7 +111,7 @@ class PsycopgTransaction[C](LocalTransaction[C]):
             async with self._begin_nested(*args, **kwargs) as block:
                 with self._track(block, after):
                     yield block
-        if commits and not self._depth:
+        if commits and not self._open_blocks:
             await self._own.commit()
 
     def _is_idle(self) -> bool:
@@ -122,12 +128,12 @@ class PsycopgTransaction[C](LocalTransaction[C]):
         succeeded = False
 
         def record() -> None:
-            self._depth -= 1
+            self._open_blocks -= 1
             savepoints.release(savepoint if succeeded else savepoints.roll_back(savepoint))
             if not succeeded:
                 savepoints.used, savepoints.written = before
 
-        self._depth += 1
+        self._open_blocks += 1
         after.callback(record)
         yield
         succeeded = not block.force_rollback
@@ -154,10 +160,11 @@ class PsycopgTransaction[C](LocalTransaction[C]):
             await self._pool.putconn(connection)
         elif not return_closed(self._pool, connection):
             return
-        replaced.add(connection)
+        replaced_connections.add(connection)
 
     async def _discard(self) -> None:
         if self._block.force_rollback:
+            # Without the branch, autocommit mode would have kept these writes.
             self._scope.has_own_commit |= self._connection.autocommit and self._scope.savepoints.written
             await discard(self.query, self._connection.pgconn.finish)
 
@@ -176,7 +183,10 @@ class PsycopgTransaction[C](LocalTransaction[C]):
 
 
 class ConnectionHandle:
-    """Stands for the connection until the branch ends. The connection itself then serves other requests."""
+    """The connection as the application receives it. It passes `isinstance`, and forwards to the real connection.
+
+    After the branch has ended, it rejects further use, because the real connection then serves other requests.
+    """
 
     def __init__(self, connection: object, scope: Scope, cleanup: AsyncExitStack, ending: dict[str, Any]) -> None:
         # A teardown function calls the methods in `ending` after the branch has ended.
@@ -191,6 +201,7 @@ class ConnectionHandle:
         return getattr(self._connection, name)
 
     def __setattr__(self, name: str, value: object) -> None:
+        """Changes an attribute such as `row_factory` only until the branch ends."""
         previous = getattr(self, name)
         setattr(self._connection, name, value)
         self._cleanup.callback(setattr, self._connection, name, previous)

@@ -1,7 +1,8 @@
 """Remembers the queries that have customized an attribute before a request's branch opens.
 
-A query can filter or sort a collection, or supply an expression. A refresh would drop that, and no comparison of rows
-reveals it. A later call of a held branch therefore repeats such a query.
+A later call of a held branch must reload the objects that its dependencies have read outside the branch, because they
+lack the earlier calls' writes. A plain refresh is wrong for a *customized* attribute: a collection that the query has
+filtered or sorted, or a value from `with_expression`. `ResumedTransaction` therefore repeats the query that loaded it.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -27,7 +28,7 @@ class CustomLoad:
     criteria: list[LoaderCriteriaOption]
 
     def customized_keys(self, state: InstanceState[Any]) -> set[str]:
-        # A refresh applies the criteria that the object has kept.
+        # A refresh applies only the criteria that the object has kept. Any others can affect every relationship.
         if any(option not in state.load_options for option in self.criteria):
             return {*state.mapper.relationships.keys(), *self._keys(state.mapper)}
         return self._keys(state.mapper)
@@ -41,7 +42,7 @@ class CustomLoad:
 
     def repeat_for(self, session: Session, state: InstanceState[Any], key: str) -> None:
         """Loads an attribute of an object that the query no longer returns, if its options alone describe the value."""
-        if key not in self._keys(state.mapper):
+        if key not in self._keys(state.mapper):  # Only `with_loader_criteria` has customized the attribute.
             options: Collection[Any] = self.criteria
         elif self._selects(state.mapper) and not any(map(_contains_eager, _steps(self.statement._with_options))):
             options = self.statement._with_options
@@ -51,6 +52,7 @@ class CustomLoad:
         self._execute(session, select(state.mapper).where(*row).options(*options))
 
     def _selects(self, mapper: Mapper[Any]) -> bool:
+        """Returns whether the query selects exactly this entity, without an alias."""
         columns = self.statement.column_descriptions if isinstance(self.statement, Select) else []
         return [(column["type"], column.get("aliased")) for column in columns] == [(mapper.class_, False)]
 
@@ -59,7 +61,8 @@ class CustomLoad:
         session.execute(statement, self.parameters, execution_options=options).unique(id).all()
 
 
-# An attribute of the state, because a statement can refer to its object, which a weak dictionary would then keep.
+# The attribute of an `InstanceState` that holds its loads. A weak dictionary would leak, because a load's statement can
+# refer to the object.
 _LOADS = "assent_loads"
 
 
@@ -77,12 +80,13 @@ def watch_loads() -> None:
 
 
 def _forget(state: InstanceState[Any], keys: Collection[str] | None) -> None:
+    """Drops the loads of these attributes, or of all if `keys` is None."""
     if loads := custom_loads_of(state):
         vars(state)[_LOADS] = {key: load for key, load in loads.items() if keys is not None and key not in keys}
 
 
 def _record(state: InstanceState[Any], context: object, keys: Collection[str] | None = None) -> None:
-    """`keys` are the attributes that the query has populated, if it has left others alone."""
+    """Notes the query that has loaded an object. `keys` are the attributes that it has populated, or None for all."""
     if not (request_header.get()("Assent-Transaction") and isinstance(context, QueryContext)):
         return
     if keys is None:
@@ -91,7 +95,7 @@ def _record(state: InstanceState[Any], context: object, keys: Collection[str] | 
     query = context.top_level_context or context
     if query.refresh_state or (context.session in branch_sessions and _LOADS not in vars(state)):
         return
-    if CustomLoad not in query.attributes:
+    if CustomLoad not in query.attributes:  # The description is cached for the query's other rows.
         query.attributes[CustomLoad] = _describe(query)
     if load := query.attributes[CustomLoad]:
         populated = {key: load for key in load.customized_keys(state) if keys is None or key in keys}

@@ -45,6 +45,7 @@ def use_of(connection: Connection) -> ConnectionUse:
 
 def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> bool:
     """Runs a statement in place of the dialect if a transaction is active, and returns whether it did."""
+    # The arguments are the statement's parameters, if it has any, and SQLAlchemy's execution context.
     execution = arguments[-1]
     if execution is None:
         return False
@@ -52,6 +53,7 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
     scope, use = current_scope(), use_of(connection)
     if scope and scope.before_write and not use.owner and writes_or_locks(sql):
         scope.before_write(connection)
+    # The list stops at one more than the maximum, which tells the branch that it is incomplete.
     if _SETTING.match(sql) and len(use.settings) <= MAX_SETTINGS:
         use.settings.append((sql, *arguments[:-1]))
     record_statement(connection, sql)

@@ -26,9 +26,11 @@ _CALL = re.compile(r"""([\w"$]+)\s*\(""")
 _PLAIN_NAME = re.compile(r"[a-z0-9_]+")
 _MAX_FUNCTIONS = 100
 
+# The sessions that have begun a transaction before the branch of each request has opened.
 _sessions: WeakKeyDictionary[Scope, WeakSet[Session]] = WeakKeyDictionary()
 # The connections that have run only SELECT statements, and the names that these may have called as functions.
 _functions: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
+# The connections of those sessions' transactions.
 _connections: WeakKeyDictionary[SessionTransaction, list[Connection]] = WeakKeyDictionary()
 
 
@@ -47,8 +49,10 @@ def _record_session(session: Session, transaction: SessionTransaction, connectio
 
 
 def record_statement(connection: Connection, sql: str) -> None:
+    """Collects the functions that a query calls. After any other statement, the connection is no longer a reader's."""
     if (names := _functions.get(connection)) is not None:
         names.update(_CALL.findall(sql.lower()))
+        # `_has_no_state` puts the names into its SQL, so they must need no quoting.
         if not (_SELECT.fullmatch(sql) and len(names) <= _MAX_FUNCTIONS and all(map(_PLAIN_NAME.fullmatch, names))):
             del _functions[connection]
 
@@ -57,14 +61,20 @@ def release_readers(scope: Scope, pool: Pool) -> None:
     """Ends only those database transactions whose end the application cannot observe."""
     for session in list(_sessions.pop(scope, ())):
         transaction = session.get_transaction()
-        if (
-            transaction
-            and transaction.origin is SessionTransactionOrigin.AUTOBEGIN
-            and not (session.in_nested_transaction() or has_changes(session))
-            and (connections := _connections.get(transaction))
-            and all(connection.engine.pool is pool and _has_no_state(connection) for connection in connections)
-        ):
+        if transaction and _is_implicit_and_unchanged(session, transaction) and _has_only_read(transaction, pool):
             transaction.close()
+
+
+def _is_implicit_and_unchanged(session: Session, transaction: SessionTransaction) -> bool:
+    began_implicitly = transaction.origin is SessionTransactionOrigin.AUTOBEGIN
+    return began_implicitly and not (session.in_nested_transaction() or has_changes(session))
+
+
+def _has_only_read(transaction: SessionTransaction, pool: Pool) -> bool:
+    """Returns whether the transaction has connections, all of them from the branch's pool and without state."""
+    if not (connections := _connections.get(transaction)):
+        return False
+    return all(connection.engine.pool is pool and _has_no_state(connection) for connection in connections)
 
 
 def _has_no_state(connection: Connection) -> bool:

@@ -1,6 +1,7 @@
 """A later call's session on the connection of a held branch."""
 
 from contextlib import AsyncExitStack
+from typing import NamedTuple
 
 from sqlalchemy import Engine, exc
 from sqlalchemy.orm import MANYTOONE, Session
@@ -16,7 +17,19 @@ from .session_takeover import has_connection, replace_connection
 from .transaction import SQLAlchemyTransaction, default_bind
 
 
+class _Loaded(NamedTuple):
+    """An object that the session has loaded outside the branch."""
+
+    instance: object
+    # The attributes that are loaded and have no pending change.
+    keys: set[str]
+    # The query that has loaded each customized attribute.
+    loads: dict[str, CustomLoad]
+
+
 class ResumedTransaction[S](SQLAlchemyTransaction[S]):
+    """Moves the call's session to the connection that the first call has opened, and reloads the session's objects."""
+
     async def resume(self, first: SQLAlchemyTransaction[S], cleanup: AsyncExitStack) -> LocalTransaction[S]:
         self._held = True
         self._held_connection = first._connection
@@ -38,6 +51,7 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
                 self._repeat(session, load, attributes)
 
     def _repeat(self, session: Session, load: CustomLoad, attributes: list[tuple[object, str]]) -> None:
+        """Reloads customized attributes with their query, and one by one where it no longer returns their object."""
         for instance, key in attributes:
             session.expire(instance, [key])
         load.repeat(session)
@@ -63,7 +77,7 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
                 "All calls of a transaction must use sessions of the same engine, because they share a connection."
             )
         self._loaded = [
-            (state.obj(), state.unmodified.intersection(state.dict), dict(custom_loads_of(state)))
+            _Loaded(state.obj(), state.unmodified.intersection(state.dict), dict(custom_loads_of(state)))
             for state in map(instance_state, session.identity_map.values())
         ]
         options, settings = engine.get_execution_options(), []
@@ -74,12 +88,17 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
             level = raw_value(self._connection, "SHOW transaction_isolation")
         else:
             level = options.get("isolation_level", engine.dialect.default_isolation_level)
-        level = level.replace("_", " ").lower()
-        if level != "read committed" and raw_value(held, "SHOW transaction_isolation") not in (level, "serializable"):
-            raise isolation_fixed(self._scope)
+        self._require_isolation(level.replace("_", " ").lower())
         replace_connection(session, engine, held, options)
         self._connection = held
         use_of(held).settings = settings
+
+    def _require_isolation(self, level: str) -> None:
+        """Rejects a call that needs a stricter level than the branch has, because that can no longer change."""
+        if level == "read committed":
+            return
+        if raw_value(self._held_connection, "SHOW transaction_isolation") not in (level, "serializable"):
+            raise isolation_fixed(self._scope)
 
 
 def _refresh(session: Session, instance: object, keys: set[str]) -> bool:

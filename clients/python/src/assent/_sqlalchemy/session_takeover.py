@@ -2,7 +2,11 @@
 
 The effect is that of `join_transaction_mode="create_savepoint"`. That option needs a new session that is bound to a
 connection, whereas a branch also opens on a session that is in use. This module therefore replaces the entry in which
-the session's transaction keeps its connection. It is the only module that uses SQLAlchemy's private attributes.
+the session's transaction keeps its connection.
+
+That entry, in `SessionTransaction._connections`, is a tuple of the connection, its database transaction, whether the
+session commits that transaction, and whether it closes the connection. The replacement has an `_OwnTransaction` in the
+second place, so the session's commit and rollback act on a savepoint of the branch.
 """
 
 import functools
@@ -22,6 +26,8 @@ from .session_options import connection_with_options
 
 
 class SessionTakeover:
+    """Lasts from the opening of a branch until `end`. In its methods, `root` is the session's outermost transaction."""
+
     def __init__(self, session: Session, connection: Connection, scope: Scope) -> None:
         async def query(sql: str) -> object:
             if connection.invalidated:  # The branch fails at its end.
@@ -37,7 +43,8 @@ class SessionTakeover:
         self._scope = scope
         self._first = cast(SessionTransaction, session.get_transaction())
         # Library internals: this whole module depends on private members of the session and its transaction.
-        self._entry = self._first._connections[connection]
+        self._original_entry = self._first._connections[connection]
+        # The objects that the application's own commits have inserted, which a rollback of the branch must forget.
         self._inserted: WeakSet[InstanceState[Any]] = WeakSet()
         # A rollback must not forget the objects that a test has flushed before the branch.
         self._first._take_snapshot()
@@ -63,12 +70,14 @@ class SessionTakeover:
         return self._session._trans_context_manager is not None
 
     def _divert(self, root: Any) -> None:
-        self._register(root, (self._connection, _OwnTransaction(self), True, False))
+        commits, closes = True, False
+        self._register(root, (self._connection, _OwnTransaction(self), commits, closes))
 
     def _register(self, root: Any, entry: object) -> None:
         root._connections[self._connection] = root._connections[self._connection.engine] = entry
 
     def _on_create(self, session: Session, root: Any) -> None:
+        """Puts each later transaction of the session on the branch's connection, as soon as it asks for one."""
         connection, connect = self._connection, root._connection_for_bind
 
         def connection_for_bind(bind: object, execution_options: object) -> Any:
@@ -96,12 +105,17 @@ class SessionTakeover:
         return root
 
     def keep_work(self) -> None:
+        """Protects the work so far from the application's later `rollback()`, as a commit would."""
         run_blocking(self.own.commit())
         if root := self._session.get_transaction():
             self._inserted.update(root._new)
 
     def _close(self) -> None:
-        """Postpones the cleanup of a dependency or hook. An earlier call must not discard work."""
+        """Replaces `close` and `reset`.
+
+        After the handler has returned, this is the cleanup of a dependency or hook, which waits for the branch's end.
+        Before that, it fails the scope if it would discard changes.
+        """
         session = self._session
         if self._scope.handler_returned:
             self.close_requested = True
@@ -127,7 +141,7 @@ class SessionTakeover:
 
     def return_connection(self) -> None:
         """Makes the session's transaction control the database transaction again."""
-        self._register(self._session.get_transaction() or self._session.begin(), self._entry)
+        self._register(self._session.get_transaction() or self._session.begin(), self._original_entry)
 
     def forget_work(self) -> None:
         """Resets the objects as a rollback does, including those that the application has committed."""
@@ -146,9 +160,10 @@ def has_connection(session: Session, engine: Engine) -> bool:
 def replace_connection(session: Session, engine: Engine, connection: Connection, options: Any) -> None:
     """Puts the session on another session's connection, which it will neither commit nor close."""
     root: Any = session.get_transaction() or session.begin()
-    if own := root._connections.get(engine):
-        del root._connections[own[0]]
-        own[0].close()
+    if entry := root._connections.get(engine):
+        own_connection = entry[0]
+        del root._connections[own_connection]
+        own_connection.close()
     # Each request can derive an engine with its own options, such as a tenant's schema.
     connection.engine, connection._execution_options = engine, options
     root._connections[engine] = root._connections[connection] = (connection, connection.get_transaction(), False, False)

@@ -31,6 +31,7 @@ class FixtureTransaction[S](SQLAlchemyTransaction[S]):
 
     @property
     def _enclosed(self) -> bool:
+        """Whether the test's transaction encloses the branch. Otherwise, each method works as outside a test."""
         return self._savepoint is not _Savepoint.NONE
 
     def _connect(self, session: Session) -> None:

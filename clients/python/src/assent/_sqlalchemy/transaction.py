@@ -117,8 +117,9 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
 
     def _check_earlier_work(self, session: Session, *, written: bool, isolated: bool) -> None:
         """Opening a branch commits the current database transaction, so the application must not depend on it."""
-        # A request hook's changes belong to the branch. Under a snapshot, its objects have to be reloaded.
-        if written or (has_changes(session) and (isolated or not self._scope.covers_request)):
+        # The branch takes over a request hook's unflushed changes, unless a snapshot forces it to reload the objects.
+        can_take_changes = self._scope.covers_request and not isolated
+        if written or (has_changes(session) and not can_take_changes):
             raise uncommitted_changes()
         if session.in_nested_transaction():
             raise UsageError("A branch cannot open inside `begin_nested()`. Set the savepoint in the transaction.")
@@ -127,7 +128,7 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
                 "The session holds a lock that opening the branch would release. Take it in the transaction."
             )
         if isolated:
-            # The snapshot ends when the branch opens, and PostgreSQL then detects no lost update.
+            # The snapshot ends when the branch opens. A write based on an earlier read could then lose an update.
             session.expire_all()
 
     def _attach(self, session: Session) -> None:
@@ -254,10 +255,14 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
             await self.query("BEGIN READ ONLY")
 
     def _close(self, session: Session) -> None:
-        if self._state is State.CONNECTING:
-            (session.rollback if self._outlives_branch else session.close)()
-        elif self._state is not State.CHECKING_EARLIER_WORK:
+        if self._state is State.CHECKING_EARLIER_WORK:
+            return  # The session's transaction is still the application's.
+        if self._state is not State.CONNECTING:
             self._detach(session)
+        elif self._outlives_branch:
+            session.rollback()
+        else:
+            session.close()
 
     def _detach(self, session: Session) -> None:
         """Undoes `_attach`. The connection's listeners stay during `_release`, because `_on_rollback` discards."""
@@ -317,6 +322,7 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
             self._expire(session)
 
     def _expire(self, session: Session) -> None:
+        """Applies `expire_on_commit` after the request's teardown."""
         # An AsyncSession cannot load an expired attribute, and neither can an object that a teardown has detached.
         if session.expire_on_commit and not isinstance(self.db, AsyncSession):
             self._scope.after_teardown(session.expire_all)
@@ -324,7 +330,10 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
 
 def _commit_after_branch(session: Session) -> None:
     """Lets a teardown function commit without calling the listeners early. The flush rejects any change."""
-    (type(session).commit if context.get() is INDEPENDENT else type(session).flush)(session)
+    if context.get() is INDEPENDENT:
+        type(session).commit(session)
+    else:
+        type(session).flush(session)
 
 
 def default_bind(session: Session) -> Engine | Connection:

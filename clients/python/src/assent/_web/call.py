@@ -60,11 +60,11 @@ class Call:
         # Whether the `@branch` handler has started. A request can reach every state without it.
         self._handler_started = False
 
-        # Set before the branch opens, if the client has an `instance_url`.
+        # The branch that stays open for later calls. Set before the branch opens, if the client has an `instance_url`.
         self.held: HeldBranch[Any] | None = None
         # Set when the branch begins to open, and stays set even if that fails.
         self._branch: CallBranch | None = None
-        # Set only if `scope` is the local transaction of `allow_local`.
+        # Warns that a rollback has undone what the route had committed. Set only by `allow_local`.
         self._on_undone_commit: Callable[[str], None] | None = None
 
         # The reason why the branch could not open before the handler. It becomes the response.
@@ -98,6 +98,7 @@ class Call:
 
     @contextmanager
     def serving(self) -> Iterator[None]:
+        """Makes this the request of the running code."""
         with (
             nullcontext() if _current.get() is self else without_other_request(),
             using(_current, self),
@@ -186,10 +187,11 @@ class Call:
                 self._branch = CallBranch(client, scope, self.held)
                 await self._branch.local.open()
         except BaseException as error:
+            # The database already has a branch of this transaction, which another instance must be holding.
             if self.held and isinstance(error, RejectedError) and error.problem == "branch-prepared":
                 raise self.held.scope.fail(scope.fail(BranchElsewhereError())) from error
             explain_retry(scope, scope.fail(error))
-            # The caller's error names only the status.
+            # The reason is logged here, because the caller's error names only the status.
             if isinstance(error, RejectedError) and error.status >= 500:
                 log.error("No branch could open in transaction %s: %s", scope.id, error)
             raise
@@ -252,9 +254,9 @@ class Call:
 
     def _must_vote_no(self, scope: Scope, outcome: int | BaseException) -> bool:
         """Returns whether a failed call aborts the transaction. Otherwise, its caller decides."""
-        if scope.shared:  # The rollback has not undone everything.
+        if scope.shared:  # Another service or a coordinator may know of the work, which the rollback has not undone.
             return True
-        if not self._handler_started:  # The request may be unauthenticated.
+        if not self._handler_started:  # The request may be unauthenticated, and must not be able to abort.
             return False
         rejected_read = scope.serves_read and isinstance(outcome, int) and 400 <= outcome < 500
         return not (self._request.optional or rejected_read)
@@ -278,6 +280,7 @@ class Call:
 
     def seal(self, status: int, headers: Any) -> int:
         """Ends the request's part in its saga, sets the client's response headers, and returns the status to send."""
+        # A held branch already contains this call's work, which the caller would take for undone.
         if self.held and self._branch and self._state is _State.SUCCEEDED and status >= 400:
             self.held.scope.abort(f"A middleware replaced the response to a successful call with status {status}.")
         if self.saga:

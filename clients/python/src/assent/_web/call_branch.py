@@ -27,7 +27,10 @@ _vetoes: OrderedDict[str, str] = OrderedDict()
 
 
 class CallBranch:
-    """`held` is the branch that the call continues or leaves open, if the client has an `instance_url`."""
+    """Adds the protocol to a call's `LocalBranch`: it enlists the branch, votes NO, and builds `Assent-Branch`.
+
+    `held` is the branch that the call continues or leaves open, if the client has an `instance_url`.
+    """
 
     def __init__(self, client: Client[Any, Any], scope: Scope, held: HeldBranch[Any] | None) -> None:
         self.client = client
@@ -42,11 +45,13 @@ class CallBranch:
         await self.local.finish(self._announce if self._scope.distributed else None)
 
     async def _announce(self) -> None:
+        """Makes this branch and those that it has called known to the caller and to the coordinators."""
         scope, held = self._scope, self._held
         scope.shared = True
         self.header = format_branches(scope.branches.values(), scope.id)
         if len(self.header) > MAX_BRANCH_HEADER:
             raise UsageError("The Assent-Branch header would exceed 6 KiB. Call fewer services from one branch.")
+        # An earlier call has already enlisted a held branch.
         enlisted = held.entry.participant if held and held.entry.calls else None
         await _enlist(self.client, scope, [entry for entry in scope.branches.values() if entry.participant != enlisted])
 
@@ -69,7 +74,10 @@ class CallBranch:
 
 
 def explain_retry(scope: Scope, error: BaseException | None) -> None:
-    """Names the first cause in the rejection of a call that follows a NO vote, because a retry hides its response."""
+    """Puts the cause of this process's earlier NO vote into the rejection of a later call of the same transaction.
+
+    A caller that retries would otherwise see only that the transaction is over, and never the first failure.
+    """
     if isinstance(error, RejectedError) and error.problem in ("branch-lost", "transaction-over"):
         error.detail = _vetoes.get(scope.id, error.detail)
 
