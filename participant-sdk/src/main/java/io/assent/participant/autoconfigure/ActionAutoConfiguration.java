@@ -39,7 +39,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
-import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -47,7 +46,14 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 
-/** Configures actions for an application that has an {@link ActionHandler} bean. Other applications are unaffected. */
+/**
+ * Configures actions, the operations outside the database that are reserved during a transaction and confirmed or
+ * cancelled after it. Applies only if there is an {@link ActionHandler} bean, which includes the SDK's own handlers for
+ * files and caches.
+ *
+ * <p>A participant, which has a {@link BranchRegistry} bean, records its actions in a journal in its database. Any
+ * other application can run actions only in a test that disables the SDK.
+ */
 @AutoConfiguration(after = ParticipantAutoConfiguration.class)
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnBean(ActionHandler.class)
@@ -58,6 +64,7 @@ public final class ActionAutoConfiguration {
         return new ActionHandlers(beans, interceptors.orderedStream().toList());
     }
 
+    /** Ties actions to local transactions if the SDK is disabled, and otherwise fails the startup. */
     @Bean
     @ConditionalOnMissingBean({Actions.class, BranchRegistry.class})
     ActionRunner assentLocalActions(ActionHandlers handlers, ApplicationContext context) {
@@ -70,6 +77,7 @@ public final class ActionAutoConfiguration {
         return new LocalActions(handlers);
     }
 
+    /** Provides the {@link Actions} of a participant. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(BranchRegistry.class)
     @EnableConfigurationProperties(ActionProperties.class)
@@ -87,37 +95,42 @@ public final class ActionAutoConfiguration {
         }
     }
 
-    /** Gives each participant a journal in its own database. */
+    /** Gives each participant a journal in its own database, and the components that work through it. */
     static final class Journals extends ParticipantBeans.Registrar {
 
         @Override
-        void define(ParticipantBeans own) {
-            own.define(ActionJournal.class, () -> journal(own));
-            own.define(ActionWorker.class, () -> worker(own));
-            own.define(
+        void define(ParticipantBeans participant) {
+            participant.define(ActionJournal.class, () -> journal(participant));
+            participant.define(ActionWorker.class, () -> worker(participant));
+            participant.define(
                     ActionReporter.class,
-                    () -> new ActionReporter(own.get(ActionWorker.class), own.shared(CoordinatorClient.class)));
-            own.define(
-                    CommitGate.class,
-                    () -> new ConfirmationGate(
-                            own.get(ActionJournal.class),
-                            own.get(ActionWorker.class),
-                            Set.of(FileChanges.NAME, CacheInvalidation.NAME),
-                            ConfirmationGate.MAX_WAIT));
+                    () -> new ActionReporter(
+                            participant.get(ActionWorker.class), participant.shared(CoordinatorClient.class)));
+            participant.define(CommitGate.class, () -> gate(participant));
         }
 
-        private static ActionJournal journal(ParticipantBeans own) throws SQLException {
-            ParticipantTables tables = own.get(ParticipantDatabase.Opened.class).tables();
-            DatabaseConfiguration.prepareTables(own, Schema.ACTION_TABLES, "Actions");
+        private static ActionJournal journal(ParticipantBeans participant) throws SQLException {
+            ParticipantTables tables =
+                    participant.get(ParticipantDatabase.Opened.class).tables();
+            DatabaseConfiguration.prepareTables(participant, Schema.ACTION_TABLES, "Actions");
             return new ActionJournal(tables);
         }
 
-        private static ActionWorker worker(ParticipantBeans own) {
+        private static ActionWorker worker(ParticipantBeans participant) {
             return new ActionWorker(
-                    own.get(ActionJournal.class),
-                    own.shared(ActionHandlers.class),
-                    own.get(BranchRegistry.class),
-                    own.shared(ActionProperties.class));
+                    participant.get(ActionJournal.class),
+                    participant.shared(ActionHandlers.class),
+                    participant.get(BranchRegistry.class),
+                    participant.shared(ActionProperties.class));
+        }
+
+        private static CommitGate gate(ParticipantBeans participant) {
+            Set<String> fileAndCacheHandlers = Set.of(FileChanges.NAME, CacheInvalidation.NAME);
+            return new ConfirmationGate(
+                    participant.get(ActionJournal.class),
+                    participant.get(ActionWorker.class),
+                    fileAndCacheHandlers,
+                    ConfirmationGate.MAX_WAIT);
         }
     }
 
@@ -141,35 +154,10 @@ public final class ActionAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "assentActionsHealthIndicator")
         HealthIndicator assentActionsHealthIndicator(List<ActionWorker> workers) {
-            return () -> healthOf(workers.stream()
+            return new ActionsHealth(() -> workers.stream()
                     .map(ActionWorker::status)
                     .reduce(ActionStatus::plus)
                     .orElseThrow());
-        }
-
-        /**
-         * Reports pending and failed actions, without accessing the database. If actions need an operator, the status is
-         * UNKNOWN rather than DOWN. All instances share the journal, so DOWN would make a load balancer remove all of them.
-         */
-        private static Health healthOf(ActionStatus status) {
-            Health.Builder health = (status.failed() == 0 ? Health.up() : Health.unknown())
-                    .withDetail("pending", status.pending())
-                    .withDetail("failed", status.failed())
-                    .withDetail("oldest", status.oldestAge().toString());
-            if (!status.unknownHandlers().isEmpty()) {
-                health.unknown().withDetail("unknownHandlers", status.unknownHandlers());
-            }
-            if (status.retrying() > 0) {
-                health.unknown().withDetail("retrying", status.retrying());
-            }
-            if (status.paused()) {
-                health.unknown().withDetail("paused", true);
-            }
-            String error = status.error();
-            if (error != null) {
-                health.unknown().withDetail("error", error);
-            }
-            return health.build();
         }
     }
 }

@@ -38,7 +38,12 @@ final class AssentHealth implements HealthIndicator {
     private final Duration maxStatusAge;
     private final AtomicBoolean checkInProgress = new AtomicBoolean();
 
-    /** Creates the indicator. The longest time in doubt is empty if the service is not a participant. */
+    /**
+     * Creates the indicator.
+     *
+     * @param oldestInDoubt supplies the longest time in doubt, or empty if the service is not a participant
+     * @param maxStatusAge how long a contact remains valid
+     */
     AssentHealth(
             RestCoordinatorClient coordinators, Supplier<Optional<Duration>> oldestInDoubt, Duration maxStatusAge) {
         this.coordinators = coordinators;
@@ -54,9 +59,7 @@ final class AssentHealth implements HealthIndicator {
         }
         boolean available = contact.lastAttempt() != null && contact.lastError() == null;
         Health.Builder health = available ? Health.up() : Health.unknown();
-        health.withDetail(
-                "coordinators",
-                available ? "available" : contact.lastError() == null ? "not contacted yet" : "unavailable");
+        health.withDetail("coordinators", available ? "available" : whyNotAvailable(contact));
         if (contact.lastSuccess() != null) {
             health.withDetail("lastAnswer", contact.lastSuccess().toString());
         }
@@ -66,6 +69,10 @@ final class AssentHealth implements HealthIndicator {
         coordinators.configurationWarning().ifPresent(warning -> health.withDetail("configuration", warning));
         oldestInDoubt.get().ifPresent(age -> health.withDetail("oldestInDoubt", age.toString()));
         return health.build();
+    }
+
+    private static String whyNotAvailable(ContactStatus contact) {
+        return contact.lastError() == null ? "not contacted yet" : "unavailable";
     }
 
     private boolean isStale(@Nullable Instant lastAttempt) {

@@ -28,117 +28,141 @@ import java.util.Optional;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Defines the components that run and recover the branches of each participant. */
+/**
+ * Defines the beans that run and recover branches, the work of one database in one distributed transaction. Each
+ * participant of the service, that is, each of its databases, gets its own set. {@code participant.get} returns another
+ * bean of that set, and {@code participant.shared} one that exists once for the whole service.
+ */
 final class BranchBeans extends ParticipantBeans.Registrar {
 
     @Override
-    void define(ParticipantBeans own) {
-        own.define(NoticeCounters.class, () -> new NoticeCounters(own.id()));
-        own.define(BranchRegistry.class, () -> branches(own));
-        own.define(
+    void define(ParticipantBeans participant) {
+        participant.define(NoticeCounters.class, () -> new NoticeCounters(participant.id()));
+        participant.define(BranchRegistry.class, () -> branches(participant));
+        participant.define(
                 IncarnationTracker.class,
-                () -> new IncarnationTracker(own.get(Ledger.class), own.shared(CoordinatorClient.class)));
-        own.define(HorizonTracker.class, () -> horizons(own));
-        own.define(ParticipantMessages.class, () -> messages(own));
-        own.define(ParticipantIdentity.class, () -> identity(own));
-        own.define(XaParticipant.class, () -> participant(own));
-        own.define(BranchRecovery.class, () -> recovery(own));
-        own.define(
+                () -> new IncarnationTracker(
+                        participant.get(Ledger.class), participant.shared(CoordinatorClient.class)));
+        participant.define(HorizonTracker.class, () -> horizons(participant));
+        participant.define(ParticipantMessages.class, () -> messages(participant));
+        participant.define(ParticipantIdentity.class, () -> identity(participant));
+        participant.define(XaParticipant.class, () -> xaParticipant(participant));
+        participant.define(BranchRecovery.class, () -> recovery(participant));
+        participant.define(
                 WaitReporter.class,
                 () -> new WaitReporter(
-                        own.id(),
-                        own.get(ParticipantDatabase.Opened.class).waits(),
-                        own.shared(CoordinatorClient.class)));
-        own.define(BranchDrain.AfterRequests.class, () -> own.get(BranchDrain.class).new AfterRequests());
-        own.define(
+                        participant.id(),
+                        participant.get(ParticipantDatabase.Opened.class).waits(),
+                        participant.shared(CoordinatorClient.class)));
+        // The two steps of a shutdown are separate beans, because they stop in different life cycle phases.
+        participant.define(
+                BranchDrain.AfterRequests.class, () -> participant.get(BranchDrain.class).new AfterRequests());
+        participant.define(
                 BranchDrain.class,
                 () -> new BranchDrain(
-                        own.get(BranchRegistry.class), own.properties().drain()));
+                        participant.get(BranchRegistry.class),
+                        participant.properties().drain()));
     }
 
-    private static BranchRegistry branches(ParticipantBeans own) {
-        Tracing spans = own.beanFactory().getBeanProvider(Tracing.class).getIfAvailable(() -> Tracing.OFF);
-        ParticipantProperties.Lookup lookup = own.properties().lookup();
+    private static BranchRegistry branches(ParticipantBeans participant) {
+        Tracing tracing =
+                participant.beanFactory().getBeanProvider(Tracing.class).getIfAvailable(() -> Tracing.OFF);
+        ParticipantProperties.Lookup lookup = participant.properties().lookup();
         BranchRegistry branches = new BranchRegistry(
-                own.get(BranchResource.class),
-                own.get(Ledger.class),
-                own.get(NoticeCounters.class),
-                own.shared(PeerInquirer.class),
+                participant.get(BranchResource.class),
+                participant.get(Ledger.class),
+                participant.get(NoticeCounters.class),
+                participant.shared(PeerInquirer.class),
                 lookup.after(),
                 lookup.longest());
-        if (spans.isOn()) {
-            branches.observeIn(spans.observations());
+        if (tracing.isOn()) {
+            branches.observeIn(tracing.observations());
         }
         return branches;
     }
 
-    private static HorizonTracker horizons(ParticipantBeans own) {
+    private static HorizonTracker horizons(ParticipantBeans participant) {
         return new HorizonTracker(
-                own.get(BranchRegistry.class),
-                own.get(BranchResource.class),
-                own.get(Ledger.class),
-                own.shared(CoordinatorClient.class));
+                participant.get(BranchRegistry.class),
+                participant.get(BranchResource.class),
+                participant.get(Ledger.class),
+                participant.shared(CoordinatorClient.class));
     }
 
-    private static CommitGate gate(ParticipantBeans own) {
-        if (own.has(CommitGate.class)) {
-            return own.get(CommitGate.class);
+    /**
+     * Returns the gate that withholds the acknowledgement of a COMMIT until the branch's actions are confirmed. Only a
+     * service with action handlers has such a bean. Any other must still wait for actions that another release has
+     * recorded in its database.
+     */
+    private static CommitGate gate(ParticipantBeans participant) {
+        if (participant.has(CommitGate.class)) {
+            return participant.get(CommitGate.class);
         }
-        ParticipantTables tables = own.get(ParticipantDatabase.Opened.class).tables();
-        return new UnhandledActions(new ActionJournal(tables), own.get(ParticipantDatabase.class)::hasJournal);
+        ParticipantTables tables =
+                participant.get(ParticipantDatabase.Opened.class).tables();
+        return new UnhandledActions(new ActionJournal(tables), participant.get(ParticipantDatabase.class)::hasJournal);
     }
 
-    private static ParticipantMessages messages(ParticipantBeans own) {
-        CommitGate gate = gate(own);
-        own.get(BranchRegistry.class).delayCallbacksBy(gate);
+    private static ParticipantMessages messages(ParticipantBeans participant) {
+        CommitGate gate = gate(participant);
+        participant.get(BranchRegistry.class).delayCallbacksBy(gate);
         return new MessageHandler(
-                own.get(BranchRegistry.class),
-                own.get(IncarnationTracker.class),
-                own.get(HorizonTracker.class),
-                own.shared(DirectVotes.class),
+                participant.get(BranchRegistry.class),
+                participant.get(IncarnationTracker.class),
+                participant.get(HorizonTracker.class),
+                participant.shared(DirectVotes.class),
                 gate);
     }
 
-    private static ParticipantIdentity identity(ParticipantBeans own) {
-        EndpointUrl url = own.shared(EndpointUrl.class);
-        URI fallback = own.properties().fallbackUrl();
-        String suffix = own.endpointSuffix();
+    private static ParticipantIdentity identity(ParticipantBeans participant) {
+        EndpointUrl url = participant.shared(EndpointUrl.class);
+        URI fallback = participant.properties().fallbackUrl();
+        String suffix = participant.endpointSuffix();
         return new ParticipantIdentity(
-                own.id(),
+                participant.id(),
                 () -> url.get() + suffix,
                 fallback == null ? null : EndpointUrl.forBaseUrl(fallback) + suffix,
-                // A one-phase commit has no acknowledgement that the gate could delay (rule R6).
-                own.get(BranchResource.class).onePhase() && !own.has(CommitGate.class));
+                allowsOnePhaseCommit(participant));
     }
 
-    private static XaParticipant participant(ParticipantBeans own) {
+    /**
+     * A participant with action handlers must not commit in one phase. Such a commit has no acknowledgement that the
+     * gate could withhold, so the transaction would finish before its actions are confirmed (rule R6).
+     */
+    private static boolean allowsOnePhaseCommit(ParticipantBeans participant) {
+        return participant.get(BranchResource.class).onePhase() && !participant.has(CommitGate.class);
+    }
+
+    private static XaParticipant xaParticipant(ParticipantBeans participant) {
         return new XaParticipant(
-                own.get(BranchRegistry.class),
-                own.get(BranchDrain.class),
-                own.get(ParticipantIdentity.class),
-                own.get(IncarnationTracker.class),
+                participant.get(BranchRegistry.class),
+                participant.get(BranchDrain.class),
+                participant.get(ParticipantIdentity.class),
+                participant.get(IncarnationTracker.class),
                 new ResourceBinding(
-                        own.get(ParticipantDatabase.class).dataSourceName(),
-                        SingletonSupplier.of(() -> manager(own)),
-                        UnitAutoConfiguration.orm(own.beanFactory()),
-                        own.get(ParticipantDatabase.Opened.class).access()));
+                        participant.get(ParticipantDatabase.class).dataSourceName(),
+                        SingletonSupplier.of(() -> transactionManager(participant)),
+                        UnitAutoConfiguration.orm(participant.beanFactory()),
+                        participant.get(ParticipantDatabase.Opened.class).access()));
     }
 
     /** Looked up on first use, because a JPA transaction manager is created after the database initializers. */
-    private static Optional<PlatformTransactionManager> manager(ParticipantBeans own) {
-        return own.additional()
-                .map(database ->
-                        own.beanFactory().getBean(database.transactionManager(), PlatformTransactionManager.class))
-                .or(() -> SpringTransactions.defaultManager(own.beanFactory()));
+    private static Optional<PlatformTransactionManager> transactionManager(ParticipantBeans participant) {
+        return participant
+                .additionalDatabase()
+                .map(database -> participant
+                        .beanFactory()
+                        .getBean(database.transactionManager(), PlatformTransactionManager.class))
+                .or(() -> SpringTransactions.defaultManager(participant.beanFactory()));
     }
 
-    private static BranchRecovery recovery(ParticipantBeans own) {
+    private static BranchRecovery recovery(ParticipantBeans participant) {
         return new BranchRecovery(
-                own.get(BranchRegistry.class),
-                own.get(HorizonTracker.class),
-                own.get(IncarnationTracker.class),
-                own.shared(CoordinatorClient.class),
-                own.get(NoticeCounters.class),
-                own.properties().lookup().scan());
+                participant.get(BranchRegistry.class),
+                participant.get(HorizonTracker.class),
+                participant.get(IncarnationTracker.class),
+                participant.shared(CoordinatorClient.class),
+                participant.get(NoticeCounters.class),
+                participant.properties().lookup().scan());
     }
 }

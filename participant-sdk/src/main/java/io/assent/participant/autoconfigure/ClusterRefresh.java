@@ -31,7 +31,7 @@ final class ClusterRefresh implements ApplicationListener<ApplicationReadyEvent>
         this.interval = interval;
     }
 
-    /** Starts the thread. A child context publishes the event again. */
+    /** Starts the thread only once, although each child context publishes the event again. */
     @Override
     public synchronized void onApplicationEvent(ApplicationReadyEvent event) {
         if (thread.getState() == Thread.State.NEW) {

@@ -20,7 +20,19 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
-/** Configures the database of each participant: its dialect, its tables, and the connections of its branches. */
+/**
+ * Configures the database of each participant: its dialect, its tables, and the connections of its branches.
+ *
+ * <p>A {@link ParticipantDatabase} is connected, and becomes {@link ParticipantDatabase.Opened} once the SDK's tables
+ * are ready. These are separate beans, because their order relative to the application's database initializers, such as
+ * Flyway, depends on the database:
+ *
+ * <ul>
+ *   <li>If the SDK's tables exist, it is opened first, so that recovery can release the locks of an earlier run's
+ *       prepared branches. A migration could otherwise wait for those locks.
+ *   <li>If they do not, the initializers run first. Flyway would reject a new database that already has tables.
+ * </ul>
+ */
 @Configuration(proxyBeanMethods = false)
 @Import(DatabaseConfiguration.PerParticipant.class)
 final class DatabaseConfiguration {
@@ -28,54 +40,66 @@ final class DatabaseConfiguration {
     static final class PerParticipant extends ParticipantBeans.Registrar {
 
         @Override
-        void define(ParticipantBeans own) {
-            own.define(ParticipantDatabase.class, () -> connect(own));
-            own.define(ParticipantDatabase.Opened.class, () -> open(own));
-            own.define(
+        void define(ParticipantBeans participant) {
+            participant.define(ParticipantDatabase.class, () -> connect(participant));
+            participant.define(ParticipantDatabase.Opened.class, () -> open(participant));
+            participant.define(
                     BranchResource.class,
-                    () -> own.get(ParticipantDatabase.Opened.class).resource());
-            own.define(
+                    () -> participant.get(ParticipantDatabase.Opened.class).resource());
+            participant.define(
                     Ledger.class,
-                    () -> own.get(ParticipantDatabase.Opened.class).ledger());
+                    () -> participant.get(ParticipantDatabase.Opened.class).ledger());
         }
     }
 
-    private static ParticipantDatabase connect(ParticipantBeans own) throws SQLException {
-        ParticipantProperties properties = own.properties();
-        ParticipantProperties.Database additional = own.additional().orElse(null);
-        NamedBeanHolder<DataSource> dataSource = findDataSource(
-                additional == null ? properties.dataSource() : additional.dataSource(), own.beanFactory());
+    private static ParticipantDatabase connect(ParticipantBeans participant) throws SQLException {
+        ParticipantProperties properties = participant.properties();
+        ConfigurableListableBeanFactory beans = participant.beanFactory();
+        ParticipantProperties.Database additional =
+                participant.additionalDatabase().orElse(null);
+        // An additional database has these three properties of its own, and shares the others with the main one.
+        String dataSourceName = additional == null ? properties.dataSource() : additional.dataSource();
+        String tableSchema = additional == null ? properties.tableSchema() : additional.tableSchema();
+        Integer connections = additional == null ? properties.connections() : additional.connections();
+
+        NamedBeanHolder<DataSource> dataSource = findDataSource(dataSourceName, beans);
+        // An XADataSource bean of the application belongs to the main database.
+        XADataSource xaDataSource =
+                additional == null ? beans.getBeanProvider(XADataSource.class).getIfAvailable() : null;
         return new ParticipantDatabase(
                 dataSource.getBeanInstance(),
                 dataSource.getBeanName(),
-                additional == null
-                        ? own.beanFactory().getBeanProvider(XADataSource.class).getIfAvailable()
-                        : null,
+                xaDataSource,
                 new ParticipantDatabase.Settings(
-                        own.id(),
-                        additional == null ? properties.tableSchema() : additional.tableSchema(),
-                        additional == null ? properties.connections() : additional.connections(),
+                        participant.id(),
+                        tableSchema,
+                        connections,
                         properties.databaseTimeout(),
                         properties.bypassWrappers(),
                         properties.pollLockWaits(),
-                        SagaMethods.areOnlyStepsDeclared(own.beanFactory())));
+                        SagaMethods.areOnlyStepsDeclared(beans)));
     }
 
-    private static ParticipantDatabase.Opened open(ParticipantBeans own) throws SQLException {
-        ParticipantDatabase database = own.get(ParticipantDatabase.class);
+    private static ParticipantDatabase.Opened open(ParticipantBeans participant) throws SQLException {
+        ParticipantDatabase database = participant.get(ParticipantDatabase.class);
         if (!database.hasTables()) {
-            runInitializers(own.beanFactory());
+            runInitializers(participant.beanFactory());
         }
-        return database.open(own.properties().schema());
+        return database.open(participant.properties().schema());
     }
 
-    /** Creates or validates the tables of a feature. See {@link ParticipantDatabase#prepareTables}. */
-    static void prepareTables(ParticipantBeans own, Schema.Tables tables, String records) throws SQLException {
-        ParticipantProperties properties = own.properties();
+    /**
+     * Creates or validates the tables of an optional feature.
+     *
+     * @param records names the content of the tables in messages, such as "Actions"
+     */
+    static void prepareTables(ParticipantBeans participant, Schema.Tables tables, String records) throws SQLException {
+        ParticipantProperties properties = participant.properties();
         if (properties.schema() != Schema.CREATE) {
-            runInitializers(own.beanFactory()); // A migration may create the tables.
+            runInitializers(participant.beanFactory()); // A migration may create the tables.
         }
-        own.get(ParticipantDatabase.class)
+        participant
+                .get(ParticipantDatabase.class)
                 .prepareTables(properties.schema(), tables, records, properties.fallbackUrl() != null);
     }
 
@@ -99,22 +123,30 @@ final class DatabaseConfiguration {
     }
 
     /**
-     * Recovers the branches of an earlier run before anything changes tables. Such a change may wait for their locks,
-     * so recovery cannot wait for the end of the startup. A database without the participant's tables is left alone.
+     * Starts to recover the branches of an earlier run. {@link EarlyRecoveryDetector} makes every database initializer
+     * depend on this bean. A database without the SDK's tables has nothing to recover.
      */
     @Bean(EarlyRecoveryDetector.RECOVERY_BEAN)
     EarlyRecoveryDetector.RecoveryStarted assentOldBranches(ConfigurableListableBeanFactory beans) throws SQLException {
-        for (ParticipantBeans own : ParticipantBeans.all(beans)) {
-            // The initializers run during open() only if it has found no tables. Another instance may since have
-            // created them, but recovery would need the bean that is waiting for this one.
-            boolean opening = beans.isCurrentlyInCreation(own.beanName(ParticipantDatabase.Opened.class));
-            if (!opening && own.get(ParticipantDatabase.class).hasTables()) {
-                own.get(BranchRecovery.class).startEarly();
+        for (ParticipantBeans participant : ParticipantBeans.all(beans)) {
+            if (!isBeingOpened(participant)
+                    && participant.get(ParticipantDatabase.class).hasTables()) {
+                participant.get(BranchRecovery.class).startEarly();
             }
         }
         return new EarlyRecoveryDetector.RecoveryStarted();
     }
 
+    /**
+     * Returns whether {@link #open} has found no tables, and is now running the initializers. Another instance may
+     * since have created the tables, but recovery needs the opened database, so starting it now would be a circular
+     * reference.
+     */
+    private static boolean isBeingOpened(ParticipantBeans participant) {
+        return participant.beanFactory().isCurrentlyInCreation(participant.beanName(ParticipantDatabase.Opened.class));
+    }
+
+    /** Keeps a {@code LazyConnectionDataSourceProxy} from taking its defaults from the connection of a branch. */
     @Bean
     SmartInitializingSingleton assentLazyDataSources(ObjectProvider<DataSource> dataSources) {
         return () -> dataSources.stream(ObjectProvider.UNFILTERED).forEach(ParticipantDatabase::initializeLazyProxy);

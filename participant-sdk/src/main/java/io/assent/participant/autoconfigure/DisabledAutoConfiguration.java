@@ -69,7 +69,7 @@ public final class DisabledAutoConfiguration {
         @Bean
         FilterRegistrationBean<DisabledFilter> assentTransactionFilter() {
             FilterRegistrationBean<DisabledFilter> registration = new FilterRegistrationBean<>(new DisabledFilter());
-            registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER);
+            registration.setOrder(FilterOrder.TRANSACTION);
             return registration;
         }
     }

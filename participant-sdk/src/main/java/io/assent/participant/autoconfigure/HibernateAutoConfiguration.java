@@ -23,8 +23,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.orm.jpa.EntityManagerHolder;
 
 /**
- * Integrates a participant with Hibernate. Among other things it guards the second-level and query caches, which
- * Hibernate would fill when a unit of work ends, before the outcome is known.
+ * Integrates a participant with Hibernate. Hibernate takes the end of a Spring transaction for the commit, but in a
+ * distributed transaction the outcome comes later. This configuration therefore keeps uncommitted changes out of the
+ * second-level and query caches, and delays the post-commit listeners.
  */
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
@@ -33,6 +34,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 @ConditionalOnBean({EntityManagerFactory.class, XaParticipant.class})
 public final class HibernateAutoConfiguration {
 
+    /** Passes the filters of a request's session, such as a tenant filter, to the sessions that replace it. */
     @InfrastructureBean
     static InheritedFilters assentInheritedFilters(UnitOfWorkTracker units) {
         return new InheritedFilters(units);
@@ -62,6 +64,7 @@ public final class HibernateAutoConfiguration {
         };
     }
 
+    /** Rejects the factories that have a cache, or makes their caches wait for the outcome of each transaction. */
     private static void guardCaches(
             List<SessionFactoryImplementor> factories,
             ParticipantProperties properties,
@@ -81,8 +84,10 @@ public final class HibernateAutoConfiguration {
                             + " hibernate.cache.use_query_cache to false in spring.jpa.properties.");
         }
         cached.forEach(factory -> cacheOf(factory).follow(units));
-        Runnable clear = () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
-        registries.stream(ObjectProvider.UNFILTERED).forEach(branches -> branches.afterAdoptedCommit(clear));
+        // This instance does not know what a branch has changed if another process has done its work.
+        Runnable clearCaches =
+                () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
+        registries.stream(ObjectProvider.UNFILTERED).forEach(branches -> branches.afterAdoptedCommit(clearCaches));
     }
 
     private static BranchAwareCache cacheOf(SessionFactoryImplementor factory) {

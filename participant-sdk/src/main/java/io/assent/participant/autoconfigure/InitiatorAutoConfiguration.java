@@ -14,7 +14,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.servlet.filter.OrderedFilter;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
@@ -25,15 +24,15 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Configures the initiator's side, and the propagation of transactions through this service. */
+/**
+ * Configures what every service with coordinators needs: the client for them, the beans that begin and commit
+ * distributed transactions, and the propagation of transactions through its requests.
+ */
 @AutoConfiguration
 @EnableConfigurationProperties(InitiatorProperties.class)
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 @Import({DistributedAdviceConfiguration.class, PropagationConfiguration.class})
 public final class InitiatorAutoConfiguration {
-
-    /** Just after Spring Security, so that a request that it rejects does not affect any transaction. */
-    static final int FILTER_ORDER = OrderedFilter.REQUEST_WRAPPER_FILTER_MAX_ORDER - 50;
 
     @Bean
     ServiceSecurity assentServiceSecurity(InitiatorProperties properties, ObjectProvider<SslBundles> bundles) {
@@ -82,7 +81,10 @@ public final class InitiatorAutoConfiguration {
         return restClient(client, properties, security).commitPause();
     }
 
-    /** Returns a client with the requests for sagas and pauses, which an application's own client lacks. */
+    /**
+     * Returns the given client if it is the SDK's, and otherwise creates one. An application may replace the
+     * {@link CoordinatorClient} bean, but that interface lacks the requests for sagas and commit pauses.
+     */
     static RestCoordinatorClient restClient(
             CoordinatorClient client, InitiatorProperties properties, ServiceSecurity security) {
         return client instanceof RestCoordinatorClient rest
@@ -100,7 +102,10 @@ public final class InitiatorAutoConfiguration {
         return new StartupSummary(beans, properties.coordinators());
     }
 
-    /** Registers the filter for transaction headers. It has its bean's name, which no application uses. */
+    /**
+     * Binds the transaction in the headers of an incoming request to its thread. The filter is registered under its
+     * bean name, so that it cannot collide with a {@code transactionFilter} of the application.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     static final class Propagation {
@@ -117,9 +122,9 @@ public final class InitiatorAutoConfiguration {
                     properties.initiator().timeout(),
                     SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
             releasedCallers.ifAvailable(filter::setReleasedCallers);
-            participant.ifAvailable(own -> filter.setFallbackUrl(own.fallbackUrl()));
+            participant.ifAvailable(settings -> filter.setFallbackUrl(settings.fallbackUrl()));
             FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
-            registration.setOrder(FILTER_ORDER);
+            registration.setOrder(FilterOrder.TRANSACTION);
             return registration;
         }
     }

@@ -42,8 +42,9 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Integrates with Spring Modulith's event publication registry. The registry needs no help to take part in a
- * transaction, because it writes to the participant's database.
+ * Integrates with Spring Modulith's event publication registry. The registry writes to the participant's database, so
+ * its rows already commit with the distributed transaction. These beans guard against the ways in which a stored event
+ * could still be lost or changed, and report undelivered events.
  */
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
@@ -61,6 +62,7 @@ public final class ModulithAutoConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModulithAutoConfiguration.class);
 
+    /** Releases the publications of aborted transactions, which the registry would keep in memory. */
     @InfrastructureBean
     static Advisor assentAbortedPublicationsAdvisor(
             ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
@@ -70,19 +72,23 @@ public final class ModulithAutoConfiguration {
                 "store");
     }
 
+    /** Rejects an event that would be stored in a tenant's own table, where resubmission would never find it. */
     @InfrastructureBean
     static Advisor assentEventTableAdvisor(
             UnitOfWorkTracker units, ObjectProvider<JdbcTemplate> jdbc, Environment environment) {
-        boolean qualified = StringUtils.hasText(environment.getProperty("spring.modulith.events.jdbc.schema"));
+        // With a fixed schema, all tenants use the same table. A null template turns the check off.
+        boolean hasFixedSchema = StringUtils.hasText(environment.getProperty("spring.modulith.events.jdbc.schema"));
         return Advisors.of(
-                REPOSITORY, new EventTableCheck(units, () -> qualified ? null : jdbc.getIfUnique()), "create");
+                REPOSITORY, new EventTableCheck(units, () -> hasFixedSchema ? null : jdbc.getIfUnique()), "create");
     }
 
+    /** Keeps one delivery from completing other publications that have the same content. */
     @InfrastructureBean
     static Advisor assentSingleCompletionAdvisor() {
         return Advisors.of(REPOSITORY, new SingleCompletion(), "markCompleted");
     }
 
+    /** Ensures that a resubmitted event equals the one that was published. */
     @InfrastructureBean
     static Advisor assentStoredEventChecksAdvisor() {
         ClassFilter beans = ClassFilters.union(REPOSITORY, Advisors.extensible(EventSerializer.class));
@@ -109,7 +115,10 @@ public final class ModulithAutoConfiguration {
         return () -> ListenerChecks.check(context.getApplicationListeners());
     }
 
-    /** Republishing at startup is not enough, because it cannot see the publications of a prepared branch. */
+    /**
+     * Warns unless stale publications are marked for resubmission. Spring Modulith's republishing at startup is not
+     * enough, because it cannot see the publications of a branch that is prepared and commits later.
+     */
     @Bean
     SmartInitializingSingleton assentResubmissionCheck(ObjectProvider<Staleness> configured) {
         return () -> configured.ifUnique(staleness -> {
@@ -147,7 +156,7 @@ public final class ModulithAutoConfiguration {
     @ConditionalOnEnabledHealthIndicator("assent")
     static final class HealthComponent {
 
-        /** Never DOWN, because all instances share the registry. */
+        /** Never DOWN: all instances share the registry, so a load balancer would remove all of them. */
         @Bean
         HealthIndicator assentEventsHealthIndicator(EventPublicationRepository events) {
             return () -> {

@@ -33,7 +33,10 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Configures the service as a participant, whose databases take part in distributed transactions through XA. */
+/**
+ * Configures the service as a participant, whose databases take part in distributed transactions through XA. This class
+ * defines the beans that those databases share. The imported classes define those that each of them has.
+ */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
 @ConditionalOnProperty("assent.participant.id")
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
@@ -45,6 +48,7 @@ public final class ParticipantAutoConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(ParticipantAutoConfiguration.class);
 
+    /** Provides the URL at which coordinators reach this instance, unless that endpoint would be unprotected. */
     @Bean
     EndpointUrl assentEndpointUrl(
             ServerProperties server,
@@ -54,8 +58,8 @@ public final class ParticipantAutoConfiguration {
             ApplicationContext context) {
         boolean hasWebServer = context instanceof WebServerApplicationContext;
         EndpointUrl url = new EndpointUrl(server, properties.url(), hasWebServer);
-        if (hasWebServer
-                && !url.listensOnLoopback()
+        boolean reachableFromOtherHosts = hasWebServer && !url.listensOnLoopback();
+        if (reachableFromOtherHosts
                 && !security.protectsEndpoint()
                 && !initiator.security().open()) {
             throw new StartupRefusedException(
@@ -67,10 +71,11 @@ public final class ParticipantAutoConfiguration {
         return url;
     }
 
+    /** Asks the other participants of a THREE_PHASE transaction for its outcome if no coordinator is reachable. */
     @Bean
     PeerInquirer assentPeers(
             ParticipantProperties properties, InitiatorProperties initiator, ServiceSecurity security) {
-        if (properties.peers() && security.requireSignature() && security.secret() == null) {
+        if (properties.peers() && security.requireSignature() && security.sharedSecret() == null) {
             LOG.warn(
                     "assent.participant.peers is true, but inquiries from peers will be rejected, because they cannot be"
                             + " authenticated. Set the same assent.security.secret on all peers.");
@@ -84,6 +89,7 @@ public final class ParticipantAutoConfiguration {
                 : PeerInquirer.NONE;
     }
 
+    /** Sends the votes in a PAXOS_COMMIT transaction straight to the acceptors, instead of through the leader. */
     @Bean
     DirectVotes assentDirectVotes(
             ParticipantProperties properties, ServiceSecurity security, CoordinatorClient coordinators) {
@@ -96,23 +102,28 @@ public final class ParticipantAutoConfiguration {
                 : DirectVotes.NONE;
     }
 
+    /** Lists this service's participants, one for each of its databases. */
     @Bean
     OwnParticipants assentOwnParticipants(ConfigurableListableBeanFactory beans, ParticipantProperties properties) {
-        properties.databases().forEach((name, database) -> {
-            String manager = database.transactionManager();
-            if (!beans.containsBean(manager)) {
-                throw new StartupRefusedException(
-                        "Unable to find the transaction manager of an additional database: there is no bean named \""
-                                + manager + "\".",
-                        "Define a transaction manager for the data source \"" + database.dataSource()
-                                + "\", and name it in assent.participant.databases." + name + ".transaction-manager.");
-            }
-        });
+        properties.databases().forEach((name, database) -> requireTransactionManager(name, database, beans));
         return new OwnParticipants(ParticipantBeans.all(beans).stream()
-                .map(own -> own.get(XaParticipant.class))
+                .map(participant -> participant.get(XaParticipant.class))
                 .toList());
     }
 
+    private static void requireTransactionManager(
+            String name, ParticipantProperties.Database database, ConfigurableListableBeanFactory beans) {
+        String manager = database.transactionManager();
+        if (!beans.containsBean(manager)) {
+            throw new StartupRefusedException(
+                    "Unable to find the transaction manager of an additional database: there is no bean named \""
+                            + manager + "\".",
+                    "Define a transaction manager for the data source \"" + database.dataSource()
+                            + "\", and name it in assent.participant.databases." + name + ".transaction-manager.");
+        }
+    }
+
+    /** Gives the transactions that this service begins or receives access to its own branches. */
     @Bean
     LocalBranches assentOwnBranches(
             UnitOfWorkTracker units,
@@ -120,13 +131,14 @@ public final class ParticipantAutoConfiguration {
             ObjectProvider<OrmSupport> orm,
             InitiatorProperties initiator,
             ApplicationContext application) {
-        boolean tomcat = ClassUtils.isPresent(
+        boolean hasTomcat = ClassUtils.isPresent(
                 "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
         return new OwnBranches(
                 units,
                 SingletonSupplier.of(manager::getIfUnique),
                 orm.getIfAvailable(() -> OrmSupport.NONE),
-                tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator,
+                // Initiators must leave some of Tomcat's threads free for the coordinators' requests that they await.
+                hasTomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator,
                 initiator.initiator().parallelPrepare());
     }
 }

@@ -20,12 +20,19 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * Defines and finds the beans that exist once for each participant of the service. Those of the main participant are
- * primary. They are ordinary beans, so life cycle callbacks and post-processors apply to all of them.
+ * Defines and finds the beans of one participant. A service is one participant for its main database, and another for
+ * each entry in {@code assent.participant.databases}. Each needs its own set of beans, which {@code @Bean} methods
+ * cannot express. They are still ordinary beans, and those of the main participant are primary.
  *
- * <p>A {@link Registrar} lists the types of such beans, each with a factory. Spring AOT cannot generate code for a
- * lambda, so the bean definitions name only the registrar, the type and the participant. {@link #create} then has the
- * registrar list its factories again, and calls the one for that type.
+ * <p>A {@link Registrar} lists the types of such beans, each with a lambda that creates it. It is called at two times:
+ *
+ * <ol>
+ *   <li>While Spring reads the configuration, only the types are used, to {@linkplain #register register} a bean
+ *       definition for each participant. A definition must not hold the lambda, because Spring AOT could not generate
+ *       code for it. It names the type, the registrar's class and the participant instead.
+ *   <li>When Spring needs one of the beans, {@link #create} has a new registrar list the lambdas again, and calls the
+ *       one for that type.
+ * </ol>
  */
 final class ParticipantBeans {
 
@@ -48,12 +55,13 @@ final class ParticipantBeans {
 
         @Override
         public final void registerBeanDefinitions(AnnotationMetadata importer, BeanDefinitionRegistry registry) {
-            for (ParticipantBeans own : all((ConfigurableListableBeanFactory) registry)) {
-                define(own);
-                own.factories.keySet().forEach(type -> own.register(type, getClass()));
+            for (ParticipantBeans participant : all((ConfigurableListableBeanFactory) registry)) {
+                define(participant);
+                participant.factories.keySet().forEach(type -> participant.register(type, getClass()));
             }
         }
 
+        /** Calls {@link ParticipantBeans#define} for each type. It runs repeatedly, so it must do nothing else. */
         abstract void define(ParticipantBeans participant);
     }
 
@@ -76,18 +84,20 @@ final class ParticipantBeans {
                 .orElseGet(Set::of);
     }
 
+    /** Declares that this participant has a bean of the type, which the factory creates when Spring needs it. */
     <T> void define(Class<T> type, ThrowingSupplier<T> factory) {
         factories.put(type, factory);
     }
 
-    /** The factory method of all these beans. Spring injects the last argument. */
+    /** Creates a bean. Spring takes the first three arguments from the bean definition, and injects the last. */
     static <T> T create(
             Class<T> type, Class<? extends Registrar> registrar, String key, ConfigurableListableBeanFactory beans) {
-        ParticipantBeans own = new ParticipantBeans(beans, key);
-        BeanUtils.instantiateClass(registrar).define(own);
-        return type.cast(Objects.requireNonNull(own.factories.get(type)).get());
+        ParticipantBeans participant = new ParticipantBeans(beans, key);
+        BeanUtils.instantiateClass(registrar).define(participant);
+        return type.cast(Objects.requireNonNull(participant.factories.get(type)).get());
     }
 
+    /** Registers a bean definition whose factory method is {@link #create}. */
     private void register(Class<?> type, Class<? extends Registrar> registrar) {
         RootBeanDefinition definition = new RootBeanDefinition(ParticipantBeans.class);
         definition.setUniqueFactoryMethodName("create");
@@ -110,6 +120,7 @@ final class ParticipantBeans {
         return beans.containsBeanDefinition(beanName(type));
     }
 
+    /** Returns a name such as {@code assentLedger}, or {@code assentLedger.archive} for an additional database. */
     String beanName(Class<?> type) {
         return "assent" + type.getSimpleName() + (isMain() ? "" : "." + key);
     }
@@ -128,15 +139,15 @@ final class ParticipantBeans {
     }
 
     /** Returns the properties of an additional database, or empty for the main participant. */
-    Optional<ParticipantProperties.Database> additional() {
+    Optional<ParticipantProperties.Database> additionalDatabase() {
         return Optional.ofNullable(properties().databases().get(key));
     }
 
     String id() {
-        return additional().map(ParticipantProperties.Database::id).orElseGet(properties()::id);
+        return additionalDatabase().map(ParticipantProperties.Database::id).orElseGet(properties()::id);
     }
 
-    /** Returns what follows the main participant's endpoint in the URL of this one's. */
+    /** Returns the path that distinguishes this participant's endpoint, which is empty for the main one. */
     String endpointSuffix() {
         return isMain() ? "" : "/" + id();
     }

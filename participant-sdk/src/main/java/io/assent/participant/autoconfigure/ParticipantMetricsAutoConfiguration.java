@@ -26,10 +26,11 @@ public final class ParticipantMetricsAutoConfiguration {
     static final class Binders extends ParticipantBeans.Registrar {
 
         @Override
-        void define(ParticipantBeans own) {
-            own.define(
+        void define(ParticipantBeans participant) {
+            participant.define(
                     BranchMetrics.class,
-                    () -> new BranchMetrics(own.get(BranchRegistry.class), own.get(NoticeCounters.class)));
+                    () -> new BranchMetrics(
+                            participant.get(BranchRegistry.class), participant.get(NoticeCounters.class)));
         }
     }
 }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -37,7 +38,8 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.web.servlet.DispatcherServlet;
 
 /**
- * Configures the endpoint of each participant.
+ * Configures the endpoint of each participant, the servlet that receives messages such as PREPARE and COMMIT from the
+ * coordinators.
  *
  * <p>This runs after Spring Boot's security auto-configuration. Otherwise, the SDK's filter chain would make Spring
  * Boot's default chain, which protects all other paths, back off.
@@ -50,6 +52,7 @@ import org.springframework.web.servlet.DispatcherServlet;
 @Import(ParticipantWebAutoConfiguration.Endpoints.class)
 public final class ParticipantWebAutoConfiguration {
 
+    /** Keeps this service compatible with callers that run release 0.0.6 of the SDK. */
     @Bean
     ReleasedCallers assentReleasedCallers(ParticipantProperties properties, EndpointUrl url) {
         return new ReleasedCallers(properties.id(), url::ifKnown);
@@ -63,56 +66,80 @@ public final class ParticipantWebAutoConfiguration {
         }
     }
 
+    /** Gives each participant its servlet, and a filter that runs ahead of the application's filters. */
     static final class Endpoints extends ParticipantBeans.Registrar {
 
         @Override
-        void define(ParticipantBeans own) {
-            own.define(EndpointServlet.class, () -> {
-                EndpointServlet registration =
-                        new EndpointServlet(endpoint(own), ParticipantPaths.BRANCHES + own.endpointSuffix());
-                registration.setName(own.beanName(BranchEndpoint.class));
-                return registration;
-            });
-            own.define(EndpointFilterRegistration.class, () -> {
-                EndpointServlet endpoint = own.get(EndpointServlet.class);
-                return new EndpointFilterRegistration(
-                        Objects.requireNonNull(endpoint.getServlet()).filter(), endpoint);
-            });
+        void define(ParticipantBeans participant) {
+            participant.define(EndpointServlet.class, () -> servlet(participant));
+            participant.define(EndpointFilterRegistration.class, () -> filter(participant));
+        }
+
+        private static EndpointServlet servlet(ParticipantBeans participant) {
+            EndpointServlet registration = new EndpointServlet(endpoint(participant), pathOf(participant));
+            registration.setName(participant.beanName(BranchEndpoint.class));
+            return registration;
+        }
+
+        private static EndpointFilterRegistration filter(ParticipantBeans participant) {
+            EndpointServlet registration = participant.get(EndpointServlet.class);
+            BranchEndpoint endpoint = Objects.requireNonNull(registration.getServlet());
+            return new EndpointFilterRegistration(endpoint.filter(), registration);
         }
     }
 
-    private static BranchEndpoint endpoint(ParticipantBeans own) {
-        ParticipantMessages messages = own.get(ParticipantMessages.class);
-        EndpointUrl url = own.shared(EndpointUrl.class);
-        String suffix = own.endpointSuffix();
-        own.beanFactory()
-                .getBeanProvider(LocalParticipants.class)
-                .ifAvailable(local -> local.add(
-                        own.id(), endpoint -> endpoint.equals(url.ifKnown().orElse("") + suffix), messages::answer));
-
-        return new BranchEndpoint(batch -> ReleasedCallers.answer(batch, messages::answer), access(own, suffix));
+    private static BranchEndpoint endpoint(ParticipantBeans participant) {
+        ParticipantMessages messages = participant.get(ParticipantMessages.class);
+        acceptInlineCommits(participant, messages);
+        return new BranchEndpoint(
+                batch -> ReleasedCallers.answer(batch, messages::answer),
+                authentication(participant, participant.endpointSuffix()));
     }
 
-    /** Returns the authentication of requests that are signed for the participant, at the endpoint with this suffix. */
-    static EndpointAccess access(ParticipantBeans own, String suffix) {
-        ParticipantProperties properties = own.properties();
-        List<String> aliases = Stream.concat(Stream.ofNullable(properties.fallbackUrl()), properties.aliases().stream())
+    /** If this service is the initiator, its COMMIT can arrive in the coordinator's response instead of a request. */
+    private static void acceptInlineCommits(ParticipantBeans participant, ParticipantMessages messages) {
+        EndpointUrl url = participant.shared(EndpointUrl.class);
+        String suffix = participant.endpointSuffix();
+        Predicate<String> isOwnEndpoint =
+                endpoint -> endpoint.equals(url.ifKnown().orElse("") + suffix);
+        participant
+                .beanFactory()
+                .getBeanProvider(LocalParticipants.class)
+                .ifAvailable(local -> local.add(participant.id(), isOwnEndpoint, messages::answer));
+    }
+
+    /**
+     * Returns the authentication of the requests to a participant. A coordinator signs a request for the participant's
+     * ID and an endpoint URL, which may be based on this instance's URL, the fallback URL or an alias.
+     *
+     * @param suffix what follows the main participant's endpoint in the signed URL
+     */
+    static EndpointAccess authentication(ParticipantBeans participant, String suffix) {
+        ParticipantProperties properties = participant.properties();
+        List<String> otherUrls = Stream.concat(
+                        Stream.ofNullable(properties.fallbackUrl()), properties.aliases().stream())
                 .map(base -> EndpointUrl.forBaseUrl(base) + suffix)
                 .toList();
-        EndpointUrl url = own.shared(EndpointUrl.class);
+        EndpointUrl url = participant.shared(EndpointUrl.class);
+        // A supplier, because this instance's URL may be unknown until the web server has started.
+        Supplier<List<String>> acceptedUrls = () ->
+                Stream.concat(Stream.of(url.get() + suffix), otherUrls.stream()).toList();
         CoordinatorKeys keys = new CoordinatorKeys(
-                own.id(),
-                () -> Stream.concat(Stream.of(url.get() + suffix), aliases.stream())
-                        .toList(),
-                own.shared(CoordinatorClient.class),
+                participant.id(),
+                acceptedUrls,
+                participant.shared(CoordinatorClient.class),
                 InstantSource.system(),
                 CoordinatorKeys.FETCH_INTERVAL);
-        return own.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers());
+        return participant.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers());
+    }
+
+    private static String pathOf(ParticipantBeans participant) {
+        return ParticipantPaths.BRANCHES + participant.endpointSuffix();
     }
 
     private static Predicate<HttpServletRequest> endpointMatcher(ConfigurableListableBeanFactory beans) {
         Set<String> paths = ParticipantBeans.all(beans).stream()
-                .map(own -> ParticipantPaths.BRANCHES + own.endpointSuffix())
+                .map(ParticipantWebAutoConfiguration::pathOf)
                 .collect(Collectors.toSet());
         return request -> paths.contains(request.getServletPath()) && request.getPathInfo() == null;
     }

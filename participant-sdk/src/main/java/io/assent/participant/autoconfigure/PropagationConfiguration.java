@@ -39,15 +39,31 @@ import org.springframework.core.annotation.Order;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.reactive.function.client.WebClient;
 
-/** Carries transactions and sagas through circuit breakers and the HTTP clients of Spring Boot and Spring Cloud. */
+/**
+ * Carries transactions and sagas through circuit breakers and the HTTP clients of Spring Boot and Spring Cloud. The
+ * {@link Propagator} decides on the headers of each outgoing call, and one nested class connects it to each kind of
+ * client.
+ */
 @EnableConfigurationProperties(PropagationProperties.class)
 @Configuration(proxyBeanMethods = false)
 final class PropagationConfiguration {
 
+    /**
+     * The SDK controls the saga header only if the application uses its sagas. Otherwise the header may belong to
+     * another saga coordinator, and is passed on unchanged.
+     */
     @Bean
     SagaHeaderOwnership assentSagaHeaderOwnership(
             ObjectProvider<StepCatalog> catalog, ConfigurableListableBeanFactory beans) {
-        return () -> catalog.getObject().anyUser().isPresent() || beans.getDependentBeans("assentSagas").length > 0;
+        return () -> hasSagaAnnotation(catalog.getObject()) || injectsSagas(beans);
+    }
+
+    private static boolean hasSagaAnnotation(StepCatalog catalog) {
+        return catalog.anyUser().isPresent();
+    }
+
+    private static boolean injectsSagas(ConfigurableListableBeanFactory beans) {
+        return beans.getDependentBeans("assentSagas").length > 0;
     }
 
     @Bean
@@ -55,9 +71,14 @@ final class PropagationConfiguration {
             CoordinatorClient coordinators, PropagationProperties properties, SagaHeaderOwnership ownership) {
         return new Propagator(
                 coordinators.coordinators(),
-                () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes(),
+                () -> acceptsEarlyVotes(coordinators),
                 properties.toPredicate(),
                 ownership);
+    }
+
+    /** Only the SDK's own client learns this from the cluster. With any other client, it is assumed. */
+    private static boolean acceptsEarlyVotes(CoordinatorClient coordinators) {
+        return !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes();
     }
 
     @Bean
@@ -66,6 +87,7 @@ final class PropagationConfiguration {
         return new PropagationInterceptor(propagator);
     }
 
+    /** Follows a method that Resilience4j or {@code @Async} may continue on another thread. */
     @InfrastructureBean
     static ResilientMethods assentResilientMethods() {
         return new ResilientMethods();
@@ -87,13 +109,15 @@ final class PropagationConfiguration {
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     static final class Requests {
 
+        /** Keeps the SDK's response headers from callers that have sent no transaction or saga. */
         @Bean
         FilterRegistrationBean<BoundaryFilter> assentBoundaryFilter() {
             FilterRegistrationBean<BoundaryFilter> registration = new FilterRegistrationBean<>(new BoundaryFilter());
-            registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 2);
+            registration.setOrder(FilterOrder.BOUNDARY);
             return registration;
         }
 
+        /** Outermost, so that no filter or error page can report work that the SDK has rejected as a success. */
         @Bean
         FilterRegistrationBean<RejectedWorkFilter> assentRejectedWorkFilter() {
             FilterRegistrationBean<RejectedWorkFilter> registration =
@@ -120,23 +144,30 @@ final class PropagationConfiguration {
             return interceptor::addTo;
         }
 
+        /** Keeps the interceptor from buffering the bodies of requests outside transactions and sagas. */
         @InfrastructureBean
         static StreamingRequests assentStreamingRequests() {
             return new StreamingRequests();
         }
 
+        /**
+         * Covers the clients that the application has built without Spring Boot's customizers, or with a load balancer.
+         */
         @InfrastructureBean
         static RestClientBeans assentRestClientBeans(ObjectProvider<Propagator> propagator) {
             return new RestClientBeans(SingletonSupplier.of(propagator::getObject));
         }
 
-        /** Spring Boot adds this to the application's registry, if there is one. */
+        /**
+         * Detects a failure to read a successful response, which only a client's observation sees. Spring Boot adds
+         * this bean to the application's observation registry. The next two beans cover clients that get no registry.
+         */
         @Bean
         ReadFailureObserver assentReadFailures() {
             return new ReadFailureObserver();
         }
 
-        /** The first customizer, so that the application's registry replaces this one. */
+        /** Runs first, so that the application's registry, if there is one, replaces the observer's. */
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
         RestClientCustomizer assentRestClientObservations(ReadFailureObserver observer) {

@@ -20,17 +20,24 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Registers the advisors of the saga annotations. They resolve other beans only when a method is first called. */
+/**
+ * Registers the advisors of the saga annotations. They resolve other beans only when a method is first called.
+ *
+ * <p>A {@link TransactionalPositionAdvisor} runs just outside a method's {@code @Transactional}. A plain advisor runs
+ * inside it, so its writes commit together with the method's own.
+ */
 @Configuration(proxyBeanMethods = false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 final class SagaAdviceConfiguration {
 
+    /** Runs a {@code @Saga} method in a saga. */
     @InfrastructureBean
     static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableListableBeanFactory beans) {
         return new TransactionalPositionAdvisor(SagaMethods.SAGAS, new SagaInterceptor(sagas::getObject, beans), beans);
     }
 
+    /** Runs a step of a saga, around the step's local transaction. */
     @InfrastructureBean
     static Advisor assentSagaStepAdvisor(ObjectProvider<StepRunner> provider, ConfigurableBeanFactory beans) {
         Supplier<StepRunner> runner = SingletonSupplier.of(() -> requireRunner(provider));
@@ -38,6 +45,7 @@ final class SagaAdviceConfiguration {
                 SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().enter(call), beans);
     }
 
+    /** Records a step inside its local transaction, so that the record exists exactly if the step has committed. */
     @InfrastructureBean
     static Advisor assentSagaRecordAdvisor(ObjectProvider<StepRunner> provider) {
         Supplier<StepRunner> runner = SingletonSupplier.of(() -> requireRunner(provider));
@@ -45,6 +53,7 @@ final class SagaAdviceConfiguration {
                 SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().record(call));
     }
 
+    /** Claims a step's record inside the local transaction of its {@code @Compensate} method. */
     @InfrastructureBean
     static Advisor assentSagaClaimAdvisor(ObjectProvider<StepCallbacks> provider) {
         Supplier<StepCallbacks> callbacks = SingletonSupplier.of(provider::getObject);
@@ -52,12 +61,13 @@ final class SagaAdviceConfiguration {
                 call -> callbacks.get().claim(call));
     }
 
+    /** Detects that an aspect of the application has skipped one of these methods or hidden its exception. */
     @InfrastructureBean
     static MethodOutcomes assentSagaMethodOutcomes() {
         return new MethodOutcomes();
     }
 
-    /** Returns the runner, whose creation prepares the tables. */
+    /** Returns the runner of steps, which only a participant has. The first call creates it, and so its tables. */
     static StepRunner requireRunner(ObjectProvider<StepRunner> runner) {
         return runner.getIfAvailable(() -> {
             throw new StartupRefusedException(

@@ -27,18 +27,22 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Configures {@link Sagas} and the saga annotations, and checks the application's use of them. */
+/**
+ * Configures {@link Sagas} and the saga annotations, and checks the application's use of them at startup. One nested
+ * class provides the {@code Sagas} bean for each {@link SdkMode}.
+ */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, ParticipantAutoConfiguration.class})
 @Import(SagaAdviceConfiguration.class)
 public final class SagaAutoConfiguration {
 
-    /** Lazy, so that it inspects the beans once they exist, or when a step runs before that. */
+    /** Lists the application's saga methods. It inspects the other beans, so it is created only on first use. */
     @Bean
     @Lazy
     StepCatalog assentStepCatalog(ConfigurableListableBeanFactory beans) {
         return new StepCatalog(beans);
     }
 
+    /** Fails the startup if the application uses a feature of sagas whose prerequisites are missing. */
     @Bean
     SmartInitializingSingleton assentSagaCheck(ApplicationContext context) {
         return () -> {
@@ -52,13 +56,13 @@ public final class SagaAutoConfiguration {
                 requireTenantContext(context);
             }
             if (mode == SdkMode.ACTIVE && catalog.hasIdempotencyKeys()) {
-                requireKeys(context);
+                startIdempotencyKeys(context);
             }
         };
     }
 
-    /** Returns the idempotency keys, once their table is prepared. */
-    private static SagaKeys requireKeys(ApplicationContext context) {
+    /** Returns the store of the sagas' idempotency keys, after creating or validating its table. */
+    private static SagaKeys startIdempotencyKeys(ApplicationContext context) {
         SagaKeys keys = context.getBeanProvider(SagaKeys.class).getIfAvailable(() -> {
             throw new StartupRefusedException(
                     "A saga has an idempotency key, but the application is not a participant, and so has no database for"
@@ -69,7 +73,10 @@ public final class SagaAutoConfiguration {
         return keys;
     }
 
-    /** Without its tenant, a compensation finds none of its step's rows and reports success. */
+    /**
+     * Requires an {@link ActionContext} bean if Hibernate filters by tenant. A compensation runs on another thread.
+     * Without its step's tenant, it would find none of the step's rows and still report success.
+     */
     private static void requireTenantContext(ApplicationContext context) {
         if (context.getBeanNamesForType(ActionContext.class).length == 0
                 && UnitAutoConfiguration.orm(context).get().filtersByTenant(context)) {
@@ -110,6 +117,7 @@ public final class SagaAutoConfiguration {
         }
     }
 
+    /** Provides the real {@link Sagas}, a client of the coordinators' API for Long Running Actions (LRA). */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnSdkMode(SdkMode.ACTIVE)
     static final class Active {
@@ -130,7 +138,7 @@ public final class SagaAutoConfiguration {
                     requests,
                     observer.getIfAvailable(() -> SagaObserver.NONE),
                     sessions,
-                    SingletonSupplier.of(() -> requireKeys(context)));
+                    SingletonSupplier.of(() -> startIdempotencyKeys(context)));
         }
     }
 }

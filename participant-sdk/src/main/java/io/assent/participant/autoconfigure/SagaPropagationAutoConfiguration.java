@@ -21,7 +21,7 @@ public final class SagaPropagationAutoConfiguration {
     @Bean
     FilterRegistrationBean<SagaFilter> assentSagaFilter(SagaHeaderOwnership ownership) {
         FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter(ownership));
-        registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
+        registration.setOrder(FilterOrder.SAGA);
         registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC);
         return registration;
     }

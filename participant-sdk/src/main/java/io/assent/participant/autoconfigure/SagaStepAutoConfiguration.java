@@ -34,8 +34,11 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.util.function.ThrowingConsumer;
 
 /**
- * Configures the steps of a participant, the endpoint for their callbacks, and the idempotency keys of its sagas. Only a
- * service that uses steps or keys gets their table.
+ * Configures the parts of sagas that need a participant's database: the steps, the endpoint at which coordinators call
+ * back to complete or compensate them, and the idempotency keys.
+ *
+ * <p>The beans for steps and keys are lazy, so that only a service that uses them gets their tables.
+ * {@link SagaAutoConfiguration} requests them at startup if an annotation needs them.
  */
 @AutoConfiguration(after = {SagaAutoConfiguration.class, ParticipantWebAutoConfiguration.class})
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
@@ -51,9 +54,9 @@ public final class SagaStepAutoConfiguration {
             ObjectProvider<SagaObserver> observer)
             throws SQLException {
         List<StepTable> tables = new ArrayList<>();
-        for (ParticipantBeans own : ParticipantBeans.all(beans)) {
-            tables.add(table(own));
-            DatabaseConfiguration.prepareTables(own, StepTable.SCHEMA, "Saga steps");
+        for (ParticipantBeans participant : ParticipantBeans.all(beans)) {
+            tables.add(stepTable(participant));
+            DatabaseConfiguration.prepareTables(participant, StepTable.SCHEMA, "Saga steps");
         }
         return new StepRunner(
                 () -> beans.getBean(StepCatalog.class),
@@ -64,7 +67,7 @@ public final class SagaStepAutoConfiguration {
                 observer.getIfAvailable(() -> SagaObserver.NONE));
     }
 
-    /** The keys are in the main database. An application that passes them only to {@code Sagas} prepares it on first use. */
+    /** Stores the idempotency keys in the main database. The table is prepared only when the keys are started. */
     @Bean
     @Lazy
     SagaKeys assentSagaKeys(ConfigurableApplicationContext context, LraClient coordinators) {
@@ -80,18 +83,21 @@ public final class SagaStepAutoConfiguration {
                 UnitAutoConfiguration.orm(context));
     }
 
-    /** A saga can outlive this instance, so its callbacks go to the address of all instances if there is one. */
-    private static StepTable table(ParticipantBeans own) {
-        URI fallback = own.properties().fallbackUrl();
-        EndpointUrl url = own.shared(EndpointUrl.class);
+    /**
+     * Returns a participant's table of steps. A saga can outlive this instance, so the callbacks for a step go to the
+     * fallback URL, which all instances share, if there is one.
+     */
+    private static StepTable stepTable(ParticipantBeans participant) {
+        URI fallback = participant.properties().fallbackUrl();
+        EndpointUrl url = participant.shared(EndpointUrl.class);
         return new StepTable(
-                own.id(),
-                () -> endpoint(fallback == null ? url.base() : fallback.toString(), own),
-                own.get(ParticipantDatabase.Opened.class).sql());
+                participant.id(),
+                () -> callbackUrl(fallback == null ? url.base() : fallback.toString(), participant),
+                participant.get(ParticipantDatabase.Opened.class).sql());
     }
 
-    private static String endpoint(String base, ParticipantBeans own) {
-        return Urls.trimTrailingSlashes(base) + ParticipantPaths.SAGAS + "/" + own.id();
+    private static String callbackUrl(String base, ParticipantBeans participant) {
+        return Urls.trimTrailingSlashes(base) + ParticipantPaths.SAGAS + "/" + participant.id();
     }
 
     @Bean
@@ -104,14 +110,23 @@ public final class SagaStepAutoConfiguration {
                 observer.getIfAvailable(() -> SagaObserver.NONE));
     }
 
-    /** Exists even without steps, so that the callbacks for those of an earlier release fail with an explanation. */
+    /**
+     * Receives the callbacks. It exists even if this release has no steps, so that a callback for a step of an earlier
+     * release fails with an explanation.
+     */
     @Bean
     ServletRegistrationBean<SagaEndpoint> assentSagaEndpoint(
             ConfigurableListableBeanFactory beans, StepCallbacks callbacks) {
         List<SagaEndpoint.Participant> participants = ParticipantBeans.all(beans).stream()
-                .map(own -> new SagaEndpoint.Participant(table(own), ParticipantWebAutoConfiguration.access(own, "")))
+                .map(SagaStepAutoConfiguration::callbackRecipient)
                 .toList();
         return new ServletRegistrationBean<>(new SagaEndpoint(callbacks, participants), ParticipantPaths.SAGAS + "/*");
+    }
+
+    /** A callback's signature is checked against the service's main endpoint, so its URL has no suffix. */
+    private static SagaEndpoint.Participant callbackRecipient(ParticipantBeans participant) {
+        return new SagaEndpoint.Participant(
+                stepTable(participant), ParticipantWebAutoConfiguration.authentication(participant, ""));
     }
 
     @Bean

@@ -12,13 +12,27 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
 
 /**
- * The secrets and the TLS configuration that the {@code assent.security} properties describe.
+ * The credentials in the {@code assent.security} properties. The auto-configurations ask this class which of them to
+ * send to coordinators and peers, and which to require at the participant's endpoint.
  *
- * @param secret the shared secret, or {@code null}
+ * <p>A cluster has one of three setups:
+ *
+ * <ul>
+ *   <li>No secret. The service sends none, and only a signature can authenticate a coordinator.
+ *   <li>One secret for everyone. The service sends it, and takes any caller that has it for a coordinator.
+ *   <li>A client secret for each service, which it sends to the coordinators. A shared secret then serves only among
+ *       peers, the other participants of a transaction.
+ * </ul>
+ *
+ * @param sharedSecret the value of {@code assent.security.secret}, or {@code null}
  * @param clientSecret the secret of this service alone, or {@code null}
+ * @param requireSignature whether the endpoint must demand a coordinator's signature in any setup
  */
 record ServiceSecurity(
-        @Nullable RotatingSecret secret, @Nullable RotatingSecret clientSecret, boolean requireSignature, Tls tls) {
+        @Nullable RotatingSecret sharedSecret,
+        @Nullable RotatingSecret clientSecret,
+        boolean requireSignature,
+        Tls tls) {
 
     static ServiceSecurity of(InitiatorProperties.Security properties, SslBundles bundles) {
         return new ServiceSecurity(
@@ -28,41 +42,62 @@ record ServiceSecurity(
                 Tls.of(ClientSecurity.SSL_BUNDLE, properties.sslBundle(), bundles));
     }
 
-    /** A literal secret may contain any character, so it is not validated like the contents of a file. */
+    /** Returns the secret that is set directly or in a file, or null if neither is set. */
     private static @Nullable RotatingSecret read(String property, @Nullable String value, @Nullable Path file) {
-        return value != null && file == null
-                ? RotatingSecret.fixed(property, value)
-                : RotatingSecret.of(property, value, file, System::nanoTime);
+        if (value != null && file == null) {
+            // A file may use only certain characters, but a value that is set directly is not held to that format.
+            return RotatingSecret.fixed(property, value);
+        }
+        return RotatingSecret.of(property, value, file, System::nanoTime);
     }
 
+    /** Returns the credentials for requests to the coordinators. */
     ClientSecurity forCoordinators() {
-        return new ClientSecurity(clientSecret == null ? secret : clientSecret, tls);
+        return new ClientSecurity(clientSecret == null ? sharedSecret : clientSecret, tls);
     }
 
+    /** Returns the secret with which peers authenticate each other, or null if there is no shared secret. */
     @Nullable
     PeerSecret forPeers() {
-        return secret == null ? null : new PeerSecret(secret, clientSecret == null);
+        boolean sharedWithAllServices = clientSecret == null;
+        return sharedSecret == null ? null : new PeerSecret(sharedSecret, sharedWithAllServices);
     }
 
     /** Returns whether the participant's endpoint authenticates its callers. */
     boolean protectsEndpoint() {
-        return secret != null || requireSignature;
+        return sharedSecret != null || requireSignature;
     }
 
     /**
-     * A client secret means that the coordinators distinguish between services. Any of those may have received the
-     * shared secret, so it then no longer identifies a coordinator.
+     * Returns the authentication of the participant's endpoint.
+     *
+     * @param keys verifies the signatures of coordinators
+     * @param acceptsPeers whether peers may ask for the outcome of a transaction
      */
-    EndpointAccess endpointAccess(CoordinatorKeys keys, boolean peers) {
-        boolean signatureRequired = requireSignature || (secret != null && clientSecret != null);
-        return new EndpointAccess(secret, keys, signatureRequired, forPeers(), peers);
+    EndpointAccess endpointAccess(CoordinatorKeys keys, boolean acceptsPeers) {
+        boolean signatureRequired = requireSignature || isSharedSecretOnlyForPeers();
+        return new EndpointAccess(sharedSecret, keys, signatureRequired, forPeers(), acceptsPeers);
     }
 
-    /** Returns which of the acceptors that a PREPARE names may receive this service's secret with its vote. */
+    /**
+     * With client secrets, a service does not have the rights of a coordinator, although it may hold the shared secret.
+     * If that secret still identified a coordinator, any such service could commit or roll back the branches here.
+     */
+    private boolean isSharedSecretOnlyForPeers() {
+        return sharedSecret != null && clientSecret != null;
+    }
+
+    /**
+     * Returns the URLs to which a Paxos Commit vote may be sent. A PREPARE names those URLs, and the vote carries this
+     * service's secret, so a forged PREPARE could otherwise obtain that secret.
+     */
     AcceptorClient.Recipients voteRecipients() {
         if (clientSecret != null) {
             return AcceptorClient.Recipients.COORDINATORS;
         }
-        return secret == null ? AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE : AcceptorClient.Recipients.ALL;
+        if (sharedSecret != null) {
+            return AcceptorClient.Recipients.ALL; // The endpoint has authenticated the sender of the PREPARE.
+        }
+        return AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE;
     }
 }

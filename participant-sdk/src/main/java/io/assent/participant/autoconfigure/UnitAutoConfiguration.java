@@ -42,8 +42,12 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Monitors Spring transactions and rejects work that would escape the distributed transaction. Applies whenever the SDK
- * is active, with or without a participant id.
+ * Connects Spring's transactions to distributed ones. A Spring transaction that runs inside a branch is a <em>unit of
+ * work</em>. The beans here intercept transaction managers, transactional methods and data sources, and report to the
+ * {@link UnitOfWorkTracker}, which knows the units of each thread.
+ *
+ * <p>This applies even to a service without a participant ID. It has no branches, but work that would escape the
+ * distributed transaction must still be rejected.
  */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
@@ -57,12 +61,20 @@ public final class UnitAutoConfiguration {
                 SingletonSupplier.of(() -> contextCarrier(beans)));
     }
 
+    /**
+     * Returns a function that captures the calling thread's values, such as its tenant, in an executor for its
+     * after-commit callbacks. Returns empty if no {@link ActionContext} bean declares such values.
+     */
     private static Optional<Supplier<Executor>> contextCarrier(ListableBeanFactory beans) {
         return beans.getBeanNamesForType(ActionContext.class).length == 0
                 ? Optional.empty()
                 : Optional.of(new CallerContext(beans)::carry);
     }
 
+    /**
+     * Observes every transaction manager. One that extends Spring's base class is intercepted if possible, which also
+     * reveals the propagation and isolation level of each transaction. Any other only gets a listener.
+     */
     @InfrastructureBean
     static BeanPostProcessor assentBranchListeners(UnitOfWorkTracker units) {
         return new BeanPostProcessor() {
@@ -80,6 +92,7 @@ public final class UnitAutoConfiguration {
         };
     }
 
+    /** Runs a {@code @Branch} method as a unit of work. */
     @InfrastructureBean
     static Advisor assentBranchAdvisor(
             UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
@@ -91,6 +104,7 @@ public final class UnitAutoConfiguration {
                 beans);
     }
 
+    /** Reports the attributes of a {@code @Transactional} method before Spring begins its transaction. */
     @InfrastructureBean
     static Advisor assentLocalTransactionAdvisor(
             UnitOfWorkTracker units,
@@ -99,9 +113,13 @@ public final class UnitAutoConfiguration {
             ApplicationContext context) {
         LocalTransactionInterceptor interceptor = new LocalTransactionInterceptor(
                 units, manager, orm(beans), new SpringTransactions(context), new EmbeddedValueResolver(beans));
-        return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
+        return new TransactionalPositionAdvisor(interceptor, interceptor, beans); // It is its own pointcut.
     }
 
+    /**
+     * Lets a method with both {@code @DistributedTransactional} and {@code @Transactional} use the request's
+     * persistence context.
+     */
     @InfrastructureBean
     static Advisor assentInitiatorSessionAdvisor(
             UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
@@ -111,6 +129,7 @@ public final class UnitAutoConfiguration {
                 beans);
     }
 
+    /** Warns if a distributed transaction changes a cache that is missing from {@code assent.cache.names}. */
     @InfrastructureBean
     @ConditionalOnBean(CacheInterceptor.class)
     @ConditionalOnProperty("assent.participant.id")
@@ -121,6 +140,7 @@ public final class UnitAutoConfiguration {
         return new DefaultPointcutAdvisor(warning, warning);
     }
 
+    /** Supplies the support for Hibernate, or a no-op without it. The bean is looked up on first use. */
     static Supplier<OrmSupport> orm(BeanFactory beans) {
         return SingletonSupplier.of(
                 () -> beans.getBeanProvider(OrmSupport.class).getIfAvailable(() -> OrmSupport.NONE));
@@ -132,6 +152,7 @@ public final class UnitAutoConfiguration {
         return new DataSourcePostProcessor(units);
     }
 
+    /** Lets a {@code @TransactionalEventListener} receive events that are published outside a local transaction. */
     @InfrastructureBean
     static TransactionalEvents assentTransactionalEvents(UnitOfWorkTracker units) {
         return new TransactionalEvents(units);
