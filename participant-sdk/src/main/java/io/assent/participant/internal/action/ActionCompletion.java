@@ -13,8 +13,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Makes one attempt to confirm or cancel an action (rules R4 and R5). No connection is held while the handler runs.
- * The claim only limits duplicate calls: concurrent attempts always choose the same method.
+ * Makes one attempt to confirm or cancel an action, for the {@link ActionWorker}. It confirms the action if the journal
+ * has its result, which commits with the branch, and cancels it otherwise. The action is deleted only after that call
+ * has succeeded (rules R4 and R5). No connection is held while the handler runs.
+ *
+ * <p>An attempt first claims the action, which keeps other instances away until the next retry is due. A slow call can
+ * outlast that time and be repeated concurrently. Both calls then choose the same method, because the branch has ended.
  */
 record ActionCompletion(ActionJournal journal, ActionProperties settings) {
 
@@ -23,21 +27,22 @@ record ActionCompletion(ActionJournal journal, ActionProperties settings) {
 
     /** Makes the attempt. The caller must have proof that the action's branch has ended. */
     void attempt(NamedHandler handler, PendingAction action) {
-        Payload payload = journal.claim(action, Instant.now().plus(settings.retryDelay(action.attempts())))
-                .orElse(null);
+        Instant nextAttemptAt = Instant.now().plus(settings.retryDelay(action.attempts()));
+        Payload payload = journal.claim(action, nextAttemptAt).orElse(null);
         if (payload == null) {
-            return;
+            return; // Another attempt has claimed the action first.
         }
-        boolean confirms = payload.result() != null;
-        Throwable failure = call(handler, action, payload);
+        boolean hasResult = payload.result() != null;
+        Throwable failure = confirmOrCancel(handler, action, payload);
         if (failure == null) {
-            journal.delete(action, confirms);
+            journal.delete(action, hasResult);
         } else {
-            recordFailure(action, confirms ? "confirm" : "cancel", failure);
+            recordFailure(action, hasResult ? "confirm" : "cancel", failure);
         }
     }
 
-    private static @Nullable Throwable call(NamedHandler handler, PendingAction action, Payload payload) {
+    /** Calls the handler, and returns its failure, or null if it has succeeded. */
+    private static @Nullable Throwable confirmOrCancel(NamedHandler handler, PendingAction action, Payload payload) {
         String result = payload.result();
         try {
             if (result != null) {
@@ -49,7 +54,8 @@ record ActionCompletion(ActionJournal journal, ActionProperties settings) {
         } catch (Throwable failure) {
             return failure;
         } finally {
-            Thread.interrupted(); // H2 would close its file if the handler left this flag set.
+            // Clears an interrupt that the handler has left. H2 would close its file at the next use of the journal.
+            Thread.interrupted();
         }
     }
 

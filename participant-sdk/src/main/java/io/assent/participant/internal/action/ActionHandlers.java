@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -26,8 +27,10 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The application's handler beans, by name or alias. They are looked up after all singletons exist, because a handler
- * may depend on a bean that runs actions.
+ * Finds and validates the application's {@link ActionHandler} beans. The journal stores a handler's bean name with each
+ * action, so a handler can be found by that name or by an alias.
+ *
+ * <p>The beans are looked up after all singletons exist, because a handler may depend on a bean that runs actions.
  */
 public final class ActionHandlers implements SmartInitializingSingleton {
 
@@ -53,7 +56,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     }
 
     /**
-     * Returns the entry of a handler bean or of the target of its proxy.
+     * Returns the named form of a handler, which is either a bean or the target behind a bean's proxy.
      *
      * @throws IllegalArgumentException if the handler is neither
      */
@@ -73,7 +76,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     private Map<String, NamedHandler> findAll() {
         Map<String, NamedHandler> found = new HashMap<>();
         for (String name : beans.getBeanNamesForType(ActionHandler.class)) {
-            NamedHandler handler = describe(name);
+            NamedHandler handler = validate(name);
             found.put(name, handler);
             for (String alias : beans.getAliases(name)) {
                 found.put(alias, handler);
@@ -83,7 +86,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     }
 
     @SuppressWarnings("unchecked") // Values are converted to the handler's declared types.
-    private NamedHandler describe(String name) {
+    private NamedHandler validate(String name) {
         if (!beans.isSingleton(name)) {
             throw unusable(name, "is not a singleton", "Remove its @Scope or @RefreshScope annotation.");
         }
@@ -91,20 +94,20 @@ public final class ActionHandlers implements SmartInitializingSingleton {
             throw unusable(name, "has a name of more than " + MAX_NAME_LENGTH + " characters", "Shorten the name.");
         }
         ActionHandler<Object, @Nullable Object> bean = beans.getBean(name, ActionHandler.class);
-        if (isAsynchronous(AopProxyUtils.ultimateTargetClass(bean))) {
+        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+        if (isAsynchronous(type)) {
             throw unusable(
                     name,
                     "has @Async, so a failed call would count as successful",
                     "Remove the annotation. The SDK already calls confirm and cancel on its own threads.");
         }
-        if (hasFallback(AopProxyUtils.ultimateTargetClass(bean))) {
+        if (hasFallback(type)) {
             throw unusable(
                     name,
                     "has a fallback for confirm or cancel, so a failed call would count as successful",
                     "Remove the fallback. The SDK retries both methods until they succeed.");
         }
-        JavaType[] types = json.getTypeFactory()
-                .findTypeParameters(json.constructType(AopProxyUtils.ultimateTargetClass(bean)), ActionHandler.class);
+        JavaType[] types = json.getTypeFactory().findTypeParameters(json.constructType(type), ActionHandler.class);
         if (types.length != 2 || Arrays.stream(types).anyMatch(JavaType::isJavaLangObject)) {
             throw unusable(
                     name,
@@ -122,27 +125,39 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     }
 
     private static boolean isAsynchronous(Class<?> type) {
-        return annotationsOf(type, "reserve|confirm|cancel")
+        return annotationsOf(type, Set.of("reserve", "confirm", "cancel"))
                 .anyMatch(annotation -> annotation.getType().equals(Async.class));
     }
 
     /** Recognizes the fallbacks of Resilience4j, Sentinel and Spring Retry. */
     private static boolean hasFallback(Class<?> type) {
-        boolean recovers = Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
-                .anyMatch(method -> method.getReturnType() == void.class
-                        && MergedAnnotations.from(method).isPresent("org.springframework.retry.annotation.Recover"));
-        return annotationsOf(type, "confirm|cancel")
-                .anyMatch(annotation -> (recovers
-                                && annotation.getType().getSimpleName().equals("Retryable"))
-                        || Stream.of("fallbackMethod", "fallback")
-                                .anyMatch(name -> annotation.getValue(name).orElse("") instanceof String method
-                                        && !method.isEmpty()));
+        boolean hasRecoverMethod = hasVoidRecoverMethod(type);
+        return annotationsOf(type, Set.of("confirm", "cancel"))
+                .anyMatch(annotation -> (hasRecoverMethod && isRetryable(annotation)) || namesFallback(annotation));
     }
 
-    /** Returns the annotations of a handler's class and of those of its methods whose names match. */
-    private static Stream<MergedAnnotation<Annotation>> annotationsOf(Class<?> type, String names) {
+    /** Spring Retry falls back to a {@code @Recover} method of the same return type, which is void for these two. */
+    private static boolean hasVoidRecoverMethod(Class<?> type) {
+        return Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
+                .anyMatch(method -> method.getReturnType() == void.class
+                        && MergedAnnotations.from(method).isPresent("org.springframework.retry.annotation.Recover"));
+    }
+
+    private static boolean isRetryable(MergedAnnotation<Annotation> annotation) {
+        return annotation.getType().getSimpleName().equals("Retryable");
+    }
+
+    /** Resilience4j calls the attribute {@code fallbackMethod}, and Sentinel calls it {@code fallback}. */
+    private static boolean namesFallback(MergedAnnotation<Annotation> annotation) {
+        return Stream.of("fallbackMethod", "fallback")
+                .anyMatch(attribute ->
+                        annotation.getValue(attribute).orElse("") instanceof String method && !method.isEmpty());
+    }
+
+    /** Returns the annotations of a handler's class and of its methods with these names. */
+    private static Stream<MergedAnnotation<Annotation>> annotationsOf(Class<?> type, Set<String> methodNames) {
         Stream<AnnotatedElement> methods = Arrays.stream(ActionHandler.class.getMethods())
-                .filter(method -> method.getName().matches(names))
+                .filter(method -> methodNames.contains(method.getName()))
                 .map(method -> AopUtils.getMostSpecificMethod(method, type));
         return Stream.concat(Stream.<AnnotatedElement>of(type), methods)
                 .flatMap(element ->

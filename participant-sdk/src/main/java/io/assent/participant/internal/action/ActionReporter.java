@@ -17,9 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports a participant's troubled actions to the coordinators, which show them in the console. Nothing is sent while
- * there are none, except one report that clears the last. The reporter has its own thread, so that a slow coordinator
- * does not delay the {@link ActionWorker}.
+ * Reports a participant's troubled actions to the coordinators, which show them in the console. An action is troubled
+ * if an attempt to confirm or cancel it has failed, or if it has no handler. When the last one is gone, one empty
+ * report clears the console, and then nothing is sent.
+ *
+ * <p>The reporter has its own thread, so that a slow coordinator does not delay the {@link ActionWorker}.
  */
 public final class ActionReporter extends PeriodicReporter {
 
@@ -31,7 +33,7 @@ public final class ActionReporter extends PeriodicReporter {
     private final ActionWorker worker;
     private final CoordinatorClient coordinators;
     private final Throttle warnings = new Throttle(Duration.ofHours(1));
-    private volatile boolean hasOpenReport;
+    private volatile boolean lastReportHadActions;
 
     public ActionReporter(ActionWorker worker, CoordinatorClient coordinators) {
         super("assent-action-report-" + worker.participant());
@@ -39,7 +41,10 @@ public final class ActionReporter extends PeriodicReporter {
         this.coordinators = coordinators;
     }
 
-    /** While the journal is unreadable, the previous report remains. */
+    /**
+     * Sends a report, and returns the delay until the next. While the journal is unreadable, nothing is sent, so the
+     * console keeps the previous report.
+     */
     @Override
     protected Duration report() {
         ActionStatus status = worker.status();
@@ -63,7 +68,7 @@ public final class ActionReporter extends PeriodicReporter {
         ActionJournal.Troubled troubled = status.backlogs().isEmpty()
                 ? ActionJournal.Troubled.NONE
                 : worker.journal().troubled(status.unknownHandlers(), ActionReport.MAX_ACTIONS);
-        if (troubled.total() == 0 && !hasOpenReport) {
+        if (troubled.total() == 0 && !lastReportHadActions) {
             return;
         }
         Instant now = Instant.now();
@@ -72,7 +77,7 @@ public final class ActionReporter extends PeriodicReporter {
         coordinators.reportActions(
                 new ActionReport(worker.participant(), troubled.total(), troubled.failed(), entries),
                 Deadline.in(REQUEST_TIMEOUT));
-        hasOpenReport = troubled.total() > 0;
+        lastReportHadActions = troubled.total() > 0;
     }
 
     private static ActionReport.Entry toEntry(PendingAction action, ActionStatus status, Instant now) {

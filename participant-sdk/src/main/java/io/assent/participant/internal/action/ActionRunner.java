@@ -5,6 +5,7 @@ import io.assent.participant.action.Actions;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Adds the locks that the SDK's support for files needs to {@link Actions}. */
 public interface ActionRunner extends Actions {
@@ -14,9 +15,14 @@ public interface ActionRunner extends Actions {
      *
      * @param key at most 64 ASCII characters
      * @param timeout how long to wait for another action to release the key
-     * @param conflict creates the exception for a key that stays locked, given whether the same transaction holds it
+     * @param heldByOtherTransaction creates the exception for a key that stays locked until the timeout
+     * @param heldBySameTransaction creates the exception for a key that this transaction has already locked
      */
-    record Lock(String key, Duration timeout, Function<Boolean, RuntimeException> conflict) {}
+    record Lock(
+            String key,
+            Duration timeout,
+            Supplier<RuntimeException> heldByOtherTransaction,
+            Supplier<RuntimeException> heldBySameTransaction) {}
 
     /**
      * Runs an action that holds a lock in the main participant's journal. If the try step throws an

@@ -23,11 +23,16 @@ import org.springframework.dao.TransientDataAccessResourceException;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
- * Finds the actions whose branch has ended, and schedules their confirm or cancel calls (rule R3).
+ * Schedules the confirm and cancel calls for the actions in one participant's journal. Every instance of the service
+ * runs a worker on the same journal.
  *
- * <p>It watches the branches in which this instance has run actions. It also scans the journal periodically for
- * retries and for the actions of instances that have stopped. Each handler has its own limits, so one that hangs does
- * not delay the others.
+ * <p>An action may be completed only after its branch has ended (rule R3). Until then its result is invisible, so it
+ * would be cancelled although the branch may still commit. A visible result proves that the branch has ended. For an
+ * action without one, a <em>probe</em> asks the database.
+ *
+ * <p>Two periodic tasks find the work. One watches the branches in which this instance has run actions, and probes each
+ * as soon as it ends here. The other scans the journal for retries, and for the actions of instances that have stopped.
+ * Each handler has its own limit of concurrent calls, so one that hangs does not delay the others.
  */
 public final class ActionWorker extends PhasedLifecycle {
 
@@ -35,8 +40,12 @@ public final class ActionWorker extends PhasedLifecycle {
     static final int MAX_BACKLOG = 100_000;
 
     private static final int MAX_CONCURRENT_PROBES = 64;
-    private static final Duration TICK = Duration.ofMillis(100);
+    private static final Duration WATCH_INTERVAL = Duration.ofMillis(100);
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Stops after the branches are drained, so that those that end during a shutdown still get their calls. */
+    private static final int PHASE = BranchDrain.LAST_PHASE - 256;
+
     private static final Logger LOG = LoggerFactory.getLogger(ActionWorker.class);
 
     private final ActionJournal journal;
@@ -55,8 +64,7 @@ public final class ActionWorker extends PhasedLifecycle {
 
     public ActionWorker(
             ActionJournal journal, ActionHandlers handlers, BranchRegistry branches, ActionProperties settings) {
-        // Stops after the drain, so that the branches that end during it still get their calls.
-        super(BranchDrain.LAST_PHASE - 256);
+        super(PHASE);
         this.journal = journal;
         this.handlers = handlers;
         this.branches = branches;
@@ -133,6 +141,7 @@ public final class ActionWorker extends PhasedLifecycle {
         };
     }
 
+    /** Probes the watched branches that have ended here. One whose probe cannot start yet stays watched. */
     private void probeEndedBranches() {
         watched.keySet().removeIf(transaction -> !branches.isBusyWith(transaction) && submitProbe(transaction));
     }
@@ -142,8 +151,10 @@ public final class ActionWorker extends PhasedLifecycle {
     }
 
     /**
-     * The actions are listed before the probe, because its proof does not cover a branch that a repeated call opens
-     * later. The choice between confirm and cancel is made by another read, after the probe.
+     * Completes a transaction's actions if its branch has ended, and otherwise postpones them.
+     *
+     * <p>The actions must be read first. A repeated call can open a new branch of the same transaction after the check,
+     * and a later read would include that branch's actions and cancel them too early.
      */
     private void probe(TransactionId transaction) {
         List<PendingAction> actions = journal.ofTransaction(transaction);
@@ -154,11 +165,13 @@ public final class ActionWorker extends PhasedLifecycle {
             complete(actions);
         } else {
             Instant now = Instant.now();
+            // The delay grows with the age, so that a branch that stays in doubt is probed less and less often.
             Duration age = Duration.between(actions.getFirst().createdAt(), now);
             journal.postpone(transaction, now.plus(settings.withinLimits(age)));
         }
     }
 
+    /** Refreshes the status, and starts the work that is due for each handler. */
     private void scan() {
         List<Backlog> backlogs;
         try {
@@ -178,12 +191,16 @@ public final class ActionWorker extends PhasedLifecycle {
                     unknown);
         }
         status = new ActionStatus(backlogs, unknown, settings.paused(), null);
+        if (settings.paused()) {
+            return;
+        }
         backlogs.stream()
-                .filter(backlog -> backlog.pending() > 0 && !unknown.contains(backlog.handler()) && !settings.paused())
-                .forEach(backlog -> scanDue(backlog.handler()));
+                .filter(backlog -> backlog.pending() > 0 && !unknown.contains(backlog.handler()))
+                .forEach(backlog -> startDueActions(backlog.handler()));
     }
 
-    private void scanDue(String handler) {
+    /** Completes the actions whose result has committed, and probes the branches of the others. */
+    private void startDueActions(String handler) {
         List<PendingAction> due = journal.due(handler, Instant.now(), KeyedTasks.MAX_TASKS);
         complete(due.stream().filter(PendingAction::committed).toList());
         due.stream()
@@ -202,7 +219,7 @@ public final class ActionWorker extends PhasedLifecycle {
         scheduler.initialize();
         // Both tasks end with the scheduler, and failures go to the error handler.
         ScheduledFuture<?> unusedScan = scheduler.scheduleWithFixedDelay(this::scan, settings.scanInterval());
-        ScheduledFuture<?> unusedTick = scheduler.scheduleWithFixedDelay(this::probeEndedBranches, TICK);
+        ScheduledFuture<?> unusedWatch = scheduler.scheduleWithFixedDelay(this::probeEndedBranches, WATCH_INTERVAL);
     }
 
     /** Starts no further attempts, and waits a limited time for those in progress. The rest stays in the journal. */

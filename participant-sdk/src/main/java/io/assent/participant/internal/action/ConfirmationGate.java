@@ -16,22 +16,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Acknowledges COMMIT only after all committed actions of the transaction have been confirmed (rule R6). Until then,
- * the coordinator reports the transaction as COMMITTING and retries the message.
+ * Holds back two things after a branch has committed, until its actions are confirmed:
  *
- * @param dataHandlers the names of the handlers that change data that a callback may read
- * @param maxWait how long one review waits for the confirmations of a transaction
+ * <ul>
+ *   <li>{@link #review} withholds the acknowledgement of the COMMIT message (rule R6). The coordinator meanwhile
+ *       reports the transaction as COMMITTING and retries the message, so COMMITTED means that the actions have taken
+ *       effect too.
+ *   <li>{@link #await} delays the application's after-commit callbacks, for a limited time.
+ * </ul>
+ *
+ * @param fileAndCacheHandlers the names of the handlers whose changes a callback may read, and so waits longer for
+ * @param maxWait how long to wait for one round of confirmations
  */
-public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers, Duration maxWait)
+public record ConfirmationGate(
+        ActionJournal journal, ActionWorker worker, Set<String> fileAndCacheHandlers, Duration maxWait)
         implements CommitGate {
 
     /** Short, because the request that carries the COMMIT waits too. */
     public static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    private static final Duration MAX_DATA_WAIT = Duration.ofSeconds(30);
+    private static final Duration MAX_WAIT_FOR_FILES_AND_CACHES = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Logger LOG = LoggerFactory.getLogger(ConfirmationGate.class);
 
+    /** Returns the reply to the COMMIT, or empty to make the coordinator send it again. */
     @Override
     public Optional<Reply> review(Reply.Acknowledged acknowledgement) {
         TransactionId transaction = acknowledgement.transaction();
@@ -41,6 +49,7 @@ public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<S
             unconfirmed = unconfirmed(transaction);
         }
         if (unconfirmed.stream().anyMatch(PendingAction::failed)) {
+            // A confirmation has failed permanently, so the transaction is incomplete and needs an operator.
             return Optional.of(new Reply.Heuristic(transaction, acknowledgement.branch(), HeuristicKind.HAZARD));
         }
         return unconfirmed.isEmpty() ? Optional.of(acknowledgement) : Optional.empty();
@@ -51,8 +60,8 @@ public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<S
         try {
             List<PendingAction> unconfirmed = unconfirmed(transaction);
             KeyedTasks.await(worker.complete(unconfirmed), maxWait);
-            if (changeData(unconfirmed)) {
-                awaitData(transaction);
+            if (hasFileOrCacheChange(unconfirmed)) {
+                awaitFilesAndCaches(transaction);
             }
         } catch (RuntimeException e) {
             LOG.warn("Callbacks may run before the actions are confirmed: transaction={}", transaction, e);
@@ -60,9 +69,10 @@ public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<S
     }
 
     /** Waits longer for files and caches, because a callback that reads them would act on their old content. */
-    private void awaitData(TransactionId transaction) {
-        Deadline until = Deadline.in(MAX_DATA_WAIT);
-        for (List<PendingAction> left = unconfirmed(transaction); changeData(left); left = unconfirmed(transaction)) {
+    private void awaitFilesAndCaches(TransactionId transaction) {
+        Deadline until = Deadline.in(MAX_WAIT_FOR_FILES_AND_CACHES);
+        List<PendingAction> left = unconfirmed(transaction);
+        while (hasFileOrCacheChange(left)) {
             if (until.isOver() || !worker.isRunning() || worker.status().paused()) {
                 LOG.warn(
                         "Callbacks run before the changes of files and caches are applied: transaction={}",
@@ -71,13 +81,15 @@ public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<S
             }
             KeyedTasks.await(worker.complete(left), maxWait);
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            left = unconfirmed(transaction);
         }
     }
 
-    private boolean changeData(List<PendingAction> actions) {
-        return actions.stream().anyMatch(action -> !action.failed() && dataHandlers.contains(action.handler()));
+    private boolean hasFileOrCacheChange(List<PendingAction> actions) {
+        return actions.stream().anyMatch(action -> !action.failed() && fileAndCacheHandlers.contains(action.handler()));
     }
 
+    /** Returns the committed actions that are still in the journal. A confirmed action is deleted from it. */
     private List<PendingAction> unconfirmed(TransactionId transaction) {
         return journal.ofTransaction(transaction).stream()
                 .filter(PendingAction::committed)

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -27,20 +26,33 @@ import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.transaction.IllegalTransactionStateException;
 
-/** Runs the try step of actions between their two journal entries (rules R1 and R2). */
+/**
+ * Runs actions in a participant. An action is an operation outside the database, which is reserved during a branch. The
+ * {@link ActionWorker} confirms or cancels it after that branch has ended.
+ *
+ * <p>The reservation runs between two writes to the {@link ActionJournal}:
+ *
+ * <ol>
+ *   <li>The <em>intent</em> commits at once, outside the branch (rule R1). Without it, a crash would leave a
+ *       reservation that nobody cancels.
+ *   <li>The <em>result</em> is written inside the branch (rule R2). The action is therefore confirmed if and only if
+ *       the caller's work commits.
+ * </ol>
+ */
 public final class JournaledActions implements ActionRunner {
 
     private static final Duration LOCK_POLL_INTERVAL = Duration.ofMillis(20);
 
     private final ActionHandlers handlers;
     private final ActionUnits units;
-    private final Map<String, ActionWorker> workers;
+    private final Map<String, ActionWorker> workersByParticipant;
 
     /** Creates the entry point for one service, which has a worker for each of its participants. */
     public JournaledActions(ActionHandlers handlers, ActionUnits units, List<ActionWorker> workers) {
         this.handlers = handlers;
         this.units = units;
-        this.workers = workers.stream().collect(Collectors.toMap(ActionWorker::participant, worker -> worker));
+        this.workersByParticipant =
+                workers.stream().collect(Collectors.toMap(ActionWorker::participant, worker -> worker));
     }
 
     @Override
@@ -48,7 +60,7 @@ public final class JournaledActions implements ActionRunner {
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
         NamedHandler named = handlers.of(handler);
         String json = named.context().prependTo(named.writeArgument(argument));
-        return (R) units.inWritingUnit(named.name(), unit -> reserveOutside(unit, named, json));
+        return (R) units.inWritingUnit(named.name(), unit -> runWithoutLock(unit, named, json));
     }
 
     @Override
@@ -62,8 +74,9 @@ public final class JournaledActions implements ActionRunner {
                         + " database. Run it before or after the method that uses the other database.");
             }
             try {
-                return attempt(unit, named, json, lock, id -> named.reserveWith(id, () -> reserve.apply(id)));
+                return recordAndReserve(unit, named, json, lock, id -> named.reserveWith(id, () -> reserve.apply(id)));
             } catch (UncheckedIOException e) {
+                // Keeps the work from committing, even if the caller catches the exception.
                 unit.access().recordViolation(String.valueOf(e.getMessage()));
                 throw e;
             }
@@ -71,8 +84,9 @@ public final class JournaledActions implements ActionRunner {
     }
 
     /**
-     * Runs an action in each branch of this service that may have changed data. Confirm is therefore called after the
-     * last of these branches has committed. If the action cannot be recorded, the transaction aborts.
+     * Runs an action once in each branch of this service that may have changed data, as a cache invalidation needs. The
+     * branches commit one by one, and this way a confirm follows the last of them. If the action cannot be recorded,
+     * the transaction aborts.
      *
      * @param check throws if the action could never complete
      */
@@ -81,7 +95,7 @@ public final class JournaledActions implements ActionRunner {
         try {
             check.accept(argument);
             String json = named.context().prependTo(named.writeArgument(argument));
-            units.inEachChangedBranch(named.name(), unit -> reserveOutside(unit, named, json));
+            units.inEachChangedBranch(named.name(), unit -> runWithoutLock(unit, named, json));
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();
             if (context != null) {
@@ -96,17 +110,26 @@ public final class JournaledActions implements ActionRunner {
         return units.isInDistributedTransaction();
     }
 
-    private @Nullable Object reserveOutside(WritingUnit unit, NamedHandler handler, String argument) {
-        return attempt(unit, handler, argument, null, id -> units.callOutside(() -> handler.reserve(id, argument)));
+    /** Runs an ordinary action. The caller's transactions are suspended while its handler reserves. */
+    private @Nullable Object runWithoutLock(WritingUnit unit, NamedHandler handler, String argument) {
+        return recordAndReserve(
+                unit, handler, argument, null, id -> units.callOutside(() -> handler.reserve(id, argument)));
     }
 
-    private @Nullable Object attempt(
+    /**
+     * Writes the intent, makes the reservation, and writes and returns its result.
+     *
+     * @param unit the caller's Spring transaction in the branch
+     * @param argument the action's argument as JSON
+     * @param reserve makes the reservation, given the action's ID
+     */
+    private @Nullable Object recordAndReserve(
             WritingUnit unit,
             NamedHandler handler,
             String argument,
             @Nullable Lock lock,
             Function<UUID, @Nullable Object> reserve) {
-        ActionWorker worker = Objects.requireNonNull(workers.get(unit.participant()));
+        ActionWorker worker = Objects.requireNonNull(workersByParticipant.get(unit.participant()));
         ActionJournal journal = worker.journal();
         worker.admit(unit.transaction(), handler.name());
         Instant now = Instant.now();
@@ -115,7 +138,7 @@ public final class JournaledActions implements ActionRunner {
         if (lock == null) {
             journal.writeIntent(unit.access(), intent, null);
         } else {
-            unit.access().awaitLock(blockedBy -> writeLockedIntent(journal, unit, intent, lock, blockedBy));
+            unit.access().awaitLock(reportHolder -> writeLockedIntent(journal, unit, intent, lock, reportHolder));
         }
         Object result = reserve.apply(intent.id());
         try {
@@ -128,8 +151,14 @@ public final class JournaledActions implements ActionRunner {
         return result;
     }
 
+    /**
+     * Writes an intent that holds a lock. The lock's key is a unique column, so the insert is retried until the intent
+     * that has the key is deleted.
+     *
+     * @param reportHolder tells deadlock detection which transaction this one is waiting for
+     */
     private static void writeLockedIntent(
-            ActionJournal journal, WritingUnit unit, Intent intent, Lock lock, Consumer<TransactionId> blockedBy) {
+            ActionJournal journal, WritingUnit unit, Intent intent, Lock lock, Consumer<TransactionId> reportHolder) {
         Deadline until = Deadline.in(lock.timeout());
         while (true) {
             try {
@@ -137,15 +166,21 @@ public final class JournaledActions implements ActionRunner {
                 return;
             } catch (DuplicateKeyException | CannotAcquireLockException failure) {
                 Optional<TransactionId> holder = journal.holderOf(lock.key());
-                boolean own = holder.equals(Optional.of(unit.transaction()));
-                holder.ifPresent(blockedBy);
-                if (own || until.isOver() || unit.access().violation() != null) {
-                    // A lock timeout or a deadlock alone does not show that another action has the key.
-                    boolean taken = holder.isPresent() || failure instanceof DuplicateKeyException;
-                    throw taken ? lock.conflict().apply(own) : failure;
+                holder.ifPresent(reportHolder);
+                if (holder.equals(Optional.of(unit.transaction()))) {
+                    throw lock.heldBySameTransaction().get();
+                }
+                if (until.isOver() || cannotCommit(unit)) {
+                    // A lock timeout or a deadlock in the database alone does not show that another action has the key.
+                    boolean heldByOther = holder.isPresent() || failure instanceof DuplicateKeyException;
+                    throw heldByOther ? lock.heldByOtherTransaction().get() : failure;
                 }
                 LockSupport.parkNanos(LOCK_POLL_INTERVAL.toNanos());
             }
         }
+    }
+
+    private static boolean cannotCommit(WritingUnit unit) {
+        return unit.access().violation() != null;
     }
 }

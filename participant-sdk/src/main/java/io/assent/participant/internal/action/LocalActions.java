@@ -21,14 +21,16 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is the one that this handler returned.
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
         Completion completion = register(handlers.of(handler), argument);
-        return (R) completion.record(completion.handler.reserve(completion.id, completion.argument));
+        Object result = completion.handler.reserve(completion.id, completion.argument);
+        completion.recordResult(result);
+        return (R) result;
     }
 
     /** Takes no lock. */
     @Override
     public <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve) {
         Completion completion = register(handlers.of(handler), argument);
-        Object unused = completion.record(reserve.apply(completion.id));
+        completion.recordResult(reserve.apply(completion.id));
     }
 
     private static Completion register(NamedHandler named, Object argument) {
@@ -42,12 +44,17 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
         return completion;
     }
 
+    /** Confirms one action if the transaction commits with its result, and cancels it otherwise. */
     private static final class Completion implements TransactionSynchronization {
 
         private final UUID id = UUID.randomUUID();
         private final NamedHandler handler;
         private final String argument;
+
+        /** The savepoints that were created after the action. A rollback to any other one undoes the action. */
         private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
+
+        /** The result as JSON, or null if the reservation has not succeeded or a savepoint has undone it. */
         private @Nullable String result;
 
         Completion(NamedHandler handler, String argument) {
@@ -55,10 +62,8 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
             this.argument = argument;
         }
 
-        @Nullable
-        Object record(@Nullable Object value) {
+        void recordResult(@Nullable Object value) {
             result = handler.resultType().write(value);
-            return value;
         }
 
         @Override
@@ -73,7 +78,9 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
             }
         }
 
-        /** Unlike the exceptions of {@link #afterCompletion}, a failure here reaches the test. */
+        /**
+         * Confirms here, because Spring would only log a failure in {@link #afterCompletion} and the test would pass.
+         */
         @Override
         public void afterCommit() {
             if (result != null) {

@@ -13,8 +13,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a handler bean with values that are read from JSON. All three of its methods therefore receive the same
- * argument, and a value that does not survive storage is noticed in {@code reserve} rather than after the commit.
+ * An {@link ActionHandler} bean, with the name under which the journal stores its actions.
+ *
+ * <p>Even {@code reserve} receives an argument that is read back from its JSON. All three methods therefore see the
+ * same value, and one that does not survive storage is noticed before the commit rather than after it.
+ *
+ * @param context stores the caller's values, such as its tenant, in front of the argument's JSON, and restores them for
+ *     confirm and cancel
+ * @param interceptors wrap every call of the bean, outermost first
  */
 record NamedHandler(
         String name,
@@ -41,36 +47,34 @@ record NamedHandler(
         return reserveWith(id, () -> bean.reserve(id, readArgument(argument)));
     }
 
-    /** Runs a try step through the interceptors. */
+    /** Makes a reservation with the given code instead of the bean's method, and returns its result. */
     @Nullable
-    Object reserveWith(UUID id, Supplier<@Nullable Object> step) {
+    Object reserveWith(UUID id, Supplier<@Nullable Object> reservation) {
         AtomicReference<@Nullable Object> result = new AtomicReference<>();
-        call(0, Step.RESERVE, id, () -> result.set(step.get()));
+        callIntercepted(Step.RESERVE, id, () -> result.set(reservation.get()));
         return result.get();
     }
 
     void confirm(UUID id, String argument, String result) {
-        call(
-                0,
-                Step.CONFIRM,
-                id,
-                () -> context.runWith(
-                        argument, () -> bean.confirm(id, readArgument(argument), resultType.read(result))));
+        Runnable confirm = () -> bean.confirm(id, readArgument(argument), resultType.read(result));
+        callIntercepted(Step.CONFIRM, id, () -> context.runWith(argument, confirm));
     }
 
     void cancel(UUID id, String argument) {
-        call(0, Step.CANCEL, id, () -> context.runWith(argument, () -> bean.cancel(id, readArgument(argument))));
+        Runnable cancel = () -> bean.cancel(id, readArgument(argument));
+        callIntercepted(Step.CANCEL, id, () -> context.runWith(argument, cancel));
     }
 
     private Object readArgument(String argument) {
         return Objects.requireNonNull(argumentType.read(CallerContext.argumentOf(argument)));
     }
 
-    private void call(int next, Step step, UUID id, Runnable method) {
-        if (next == interceptors.size()) {
-            HandlerThread.run(method);
-        } else {
-            interceptors.get(next).intercept(name, step, id, () -> call(next + 1, step, id, method));
+    private void callIntercepted(Step step, UUID id, Runnable method) {
+        Runnable chain = () -> HandlerThread.run(method);
+        for (ActionInterceptor interceptor : interceptors.reversed()) {
+            Runnable inner = chain;
+            chain = () -> interceptor.intercept(name, step, id, inner);
         }
+        chain.run();
     }
 }

@@ -13,32 +13,44 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * The gate of a service without handlers. Another release may have left actions in the database, or may be running
- * now, so COMMIT is not acknowledged while one of them awaits its confirmation (rule R6).
+ * Decides whether a service without action handlers may acknowledge a COMMIT.
+ *
+ * <p>Such a service records no actions, but another release of it may have, as during the rollout of its first handler.
+ * This instance can then receive the COMMIT of a branch with actions. It withholds the acknowledgement until an
+ * instance with the handler has confirmed them, because the transaction would otherwise be reported as committed too
+ * early (rule R6).
  */
 public final class UnhandledActions implements CommitGate {
 
-    private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
     private static final Logger LOG = LoggerFactory.getLogger(UnhandledActions.class);
 
     private final ActionJournal journal;
     private final ThrowingSupplier<Boolean> tablesExist;
     private volatile boolean hasTables;
-    private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
+    private volatile Deadline nextLog = Deadline.in(Duration.ZERO);
 
-    /** Creates the gate, and reports the actions that are pending now. */
+    /**
+     * Creates the gate, and logs the actions that are pending now.
+     *
+     * @param tablesExist asks the database whether it has the journal's tables
+     */
     public UnhandledActions(ActionJournal journal, ThrowingSupplier<Boolean> tablesExist) {
         this.journal = journal;
         this.tablesExist = tablesExist;
-        beforeForeignCommit();
+        lookForTables();
     }
 
-    /** Looks for the tables, which the release with the first handler creates while this one still runs. */
+    /** The branch may have run in a newer release, which has created the tables since this instance started. */
     @Override
     public void beforeForeignCommit() {
+        lookForTables();
+    }
+
+    private void lookForTables() {
         if (!hasTables && tablesExist.get()) {
             hasTables = true;
-            report();
+            logPendingActions();
         }
     }
 
@@ -47,16 +59,16 @@ public final class UnhandledActions implements CommitGate {
         if (!hasTables) {
             return Optional.of(acknowledgement);
         }
-        if (nextReport.isOver()) {
-            report();
+        if (nextLog.isOver()) {
+            logPendingActions();
         }
         return journal.ofTransaction(acknowledgement.transaction()).stream().anyMatch(PendingAction::committed)
                 ? Optional.empty()
                 : Optional.of(acknowledgement);
     }
 
-    private void report() {
-        nextReport = Deadline.in(REPORT_INTERVAL);
+    private void logPendingActions() {
+        nextLog = Deadline.in(LOG_INTERVAL);
         List<String> handlers =
                 journal.backlogs().stream().map(ActionJournal.Backlog::handler).toList();
         if (!handlers.isEmpty()) {

@@ -19,11 +19,20 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Stages, applies and discards changes of files (rule R8).
+ * The action handler behind {@link StagedFiles}. It stages the change of a file during a transaction, and applies or
+ * discards it after the outcome (rule R8).
  *
- * <p>Each action has the directory {@code .assent/<volume>/<action ID>}, which holds the new content. A change is
- * applied by a rename out of that directory or, for a deletion, into it. The directory is removed before the action
- * releases its lock, so a delayed repetition cannot disturb a later change of the same file.
+ * <p>Each action has the directory {@code .assent/<volume>/<action ID>}, in which its <em>staged file</em> has the name
+ * of the target. One atomic rename applies the change:
+ *
+ * <ul>
+ *   <li>New content waits in the staged file, which is renamed to the target.
+ *   <li>For a deletion, the target is renamed to the staged file. A staged file therefore shows that the deletion is
+ *       done.
+ * </ul>
+ *
+ * <p>Confirm can be called repeatedly, and even late. The action's directory is removed before its lock on the path is
+ * released. A late call then fails to rename in either direction, so it cannot disturb a newer change of the file.
  */
 public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         implements ActionHandler<FileChanges.Change, FileChanges.Staged> {
@@ -57,25 +66,23 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         Path target = root.resolve(change.path());
         try {
             Path directory = Files.createDirectory(area.directoryOf(id));
-            Path file = directory.resolve(target.getFileName());
+            Path stagedFile = directory.resolve(target.getFileName());
             area.requireCurrent();
-            boolean exists = exists(target);
-            if (exists) {
+            boolean targetExists = exists(target);
+            if (targetExists) {
                 FilePermissions.requireReplaceable(target, directory);
-            }
-            if (content != null || !exists) {
-                // Only a file that is created in its directory gets that directory's group and default ACL. For the
-                // deletion of an absent file, it marks the change as applied.
-                Files.move(Files.createFile(temporaryFile(id, target)), file, StandardCopyOption.ATOMIC_MOVE);
             }
             String checksum = null;
             if (content != null) {
-                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-                    if (exists) {
-                        FilePermissions.copy(target, file);
+                createStagedFile(id, target, stagedFile);
+                try (FileChannel channel = FileChannel.open(stagedFile, StandardOpenOption.WRITE)) {
+                    if (targetExists) {
+                        FilePermissions.copy(target, stagedFile);
                     }
                     checksum = DurableFiles.write(channel, content.open(target), maxSize);
                 }
+            } else if (!targetExists) {
+                createStagedFile(id, target, stagedFile); // There is nothing to delete, so mark the deletion as done.
             }
             DurableFiles.sync(directory);
             DurableFiles.sync(parentOf(directory));
@@ -83,6 +90,11 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         } catch (IOException e) {
             throw failure("stage", change, e);
         }
+    }
+
+    /** Creates the empty file beside the target first, so that it gets the group and default ACL of that directory. */
+    private static void createStagedFile(UUID id, Path target, Path stagedFile) throws IOException {
+        Files.move(Files.createFile(temporaryFile(id, target)), stagedFile, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Unlike {@link Files#exists}, this fails if the file system rejects the path. */
@@ -111,16 +123,13 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
     public void confirm(UUID id, Change change, Staged staged) {
         Path target = root.resolve(change.path());
         try {
-            Path file = area.directoryOf(id).resolve(target.getFileName());
+            Path stagedFile = area.directoryOf(id).resolve(target.getFileName());
             area.requireCurrent();
-            boolean deletes = staged.checksum() == null;
-            boolean directory = Files.isDirectory(target);
-            if (directory && !deletes) {
-                throw new PermanentActionException("A directory has taken the name of the file \"" + change.path()
-                        + "\". Move the directory away, and retry the action.");
-            }
-            if (!deletes || !(directory || Files.exists(file))) {
-                rename(change, staged, file, target);
+            String checksum = staged.checksum();
+            if (checksum == null) {
+                applyDeletion(change, stagedFile, target);
+            } else {
+                applyContent(change, stagedFile, target, checksum);
             }
             if (Files.exists(parentOf(target))) {
                 DurableFiles.sync(parentOf(target));
@@ -132,33 +141,63 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         }
     }
 
-    private static void rename(Change change, Staged staged, Path file, Path target) throws IOException {
-        boolean deletes = staged.checksum() == null;
+    private static void applyContent(Change change, Path stagedFile, Path target, String checksum) throws IOException {
+        if (Files.isDirectory(target)) {
+            throw new PermanentActionException("A directory has taken the name of the file \"" + change.path()
+                    + "\". Move the directory away, and retry the action.");
+        }
         try {
-            Files.move(deletes ? target : file, deletes ? file : target, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(stagedFile, target, StandardCopyOption.ATOMIC_MOVE);
         } catch (NoSuchFileException e) {
-            boolean unapplied = deletes
-                    ? Files.exists(parentOf(file))
-                            && Files.notExists(file)
-                            && (Files.notExists(parentOf(target)) || Files.exists(target))
-                    : Files.exists(file);
-            if (unapplied) {
-                throw new IOException(
-                        "Its directory is missing. Create it again or mount it. The change is retried.", e);
+            if (Files.exists(stagedFile)) {
+                throw missingDirectory(e);
             }
-            requireApplied(change, target, staged);
+            requireApplied(change, target, checksum);
         }
     }
 
-    /** An earlier attempt has usually done the rename. Otherwise another program has removed the staged change. */
-    private static void requireApplied(Change change, Path target, Staged staged) throws IOException {
+    private static void applyDeletion(Change change, Path stagedFile, Path target) throws IOException {
+        if (Files.isDirectory(target) || Files.exists(stagedFile)) {
+            return; // The file is gone: a directory has taken its name, or the deletion is already done.
+        }
+        try {
+            Files.move(target, stagedFile, StandardCopyOption.ATOMIC_MOVE);
+        } catch (NoSuchFileException e) {
+            if (isDeletionPending(stagedFile) && mayStillExist(target)) {
+                throw missingDirectory(e);
+            }
+            requireApplied(change, target, null);
+        }
+    }
+
+    /** Returns whether the action still has its directory, and no attempt has renamed the target into it. */
+    private static boolean isDeletionPending(Path stagedFile) {
+        return Files.exists(parentOf(stagedFile)) && Files.notExists(stagedFile);
+    }
+
+    /** A missing directory may only be unmounted, so it does not prove that the file is gone. */
+    private static boolean mayStillExist(Path target) {
+        return Files.notExists(parentOf(target)) || Files.exists(target);
+    }
+
+    private static IOException missingDirectory(NoSuchFileException cause) {
+        return new IOException("Its directory is missing. Create it again or mount it. The change is retried.", cause);
+    }
+
+    /**
+     * Checks the target after a rename has found nothing to move. Usually an earlier attempt has applied the change,
+     * but another program may also have removed the staged file.
+     *
+     * @param checksum that of the committed content, or null if the target must not exist
+     */
+    private static void requireApplied(Change change, Path target, @Nullable String checksum) throws IOException {
         String found;
         try (InputStream content = Files.newInputStream(target)) {
             found = DurableFiles.checksum(content);
         } catch (NoSuchFileException e) {
             found = null;
         }
-        if (!Objects.equals(found, staged.checksum())) {
+        if (!Objects.equals(found, checksum)) {
             throw new PermanentActionException("The staged change of the file \"" + change.path()
                     + "\" is missing, and the file does not have the committed content. Restore the file manually.");
         }
@@ -167,7 +206,8 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
     @Override
     public void cancel(UUID id, Change change) {
         try {
-            Path temporary = temporaryFile(id, root.staging().resolveSibling(change.path()));
+            // A crash in createStagedFile leaves this file. A path that has become invalid must not fail the cancel.
+            Path temporary = temporaryFile(id, root.resolveUnchecked(change.path()));
             if (Files.exists(temporary)) {
                 Files.delete(temporary);
             }

@@ -7,30 +7,33 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 
-/** Applies the Unix rules for replacing a file. Does nothing on other systems. */
+/** Keeps the replacement of a file by a rename within the Unix rules for permissions. Does nothing on other systems. */
 final class FilePermissions {
 
-    private static final int STICKY = 1 << 9;
+    private static final int STICKY_BIT = 1 << 9;
+    private static final int ROOT_USER = 0;
 
     private FilePermissions() {}
 
     /**
-     * Fails if a sticky directory would keep this process from replacing or deleting the file.
+     * Fails if this process could not replace or delete the file after the commit. In a directory with the sticky bit,
+     * only root and the owners of the file and of the directory may do that.
      *
-     * @param own a path that this process has created
+     * @param createdByThisProcess any such path, whose owner reveals the user of this process
      */
-    static void requireReplaceable(Path file, Path own) throws IOException {
+    static void requireReplaceable(Path file, Path createdByThisProcess) throws IOException {
         Path directory = Objects.requireNonNull(file.getParent());
-        if (isUnix(file)
-                && (attribute(directory, "mode") & STICKY) != 0
-                && !List.of(0, attribute(file, "uid"), attribute(directory, "uid"))
-                        .contains(attribute(own, "uid"))) {
+        if (!isUnix(file) || !isSticky(directory)) {
+            return;
+        }
+        List<Integer> permittedUsers = List.of(ROOT_USER, ownerOf(file), ownerOf(directory));
+        if (!permittedUsers.contains(ownerOf(createdByThisProcess))) {
             throw new IOException(
                     "The file belongs to another user, and its directory has the sticky bit. Change the owner.");
         }
     }
 
-    /** Copies the group and the permissions. The group may differ if it has the same access as all other users. */
+    /** Copies the group and the permissions. Fails if the group cannot be set and that would change anyone's access. */
     static void copy(Path from, Path to) throws IOException {
         if (!isUnix(from)) {
             return;
@@ -41,13 +44,27 @@ final class FilePermissions {
                 Files.setAttribute(to, "unix:gid", group);
             }
         } catch (IOException e) {
-            String access = PosixFilePermissions.toString(Files.getPosixFilePermissions(from));
-            if (!access.endsWith(access.substring(3, 6))) {
+            if (!groupHasSameAccessAsOthers(from)) {
                 throw new IOException(
                         "The file would lose its group " + group + ". Add this process's user to that group.", e);
             }
         }
         Files.setPosixFilePermissions(to, Files.getPosixFilePermissions(from));
+    }
+
+    private static boolean groupHasSameAccessAsOthers(Path file) throws IOException {
+        String permissions = PosixFilePermissions.toString(Files.getPosixFilePermissions(file)); // As in "rw-r--r--".
+        String ofGroup = permissions.substring(3, 6);
+        String ofOthers = permissions.substring(6);
+        return ofGroup.equals(ofOthers);
+    }
+
+    private static boolean isSticky(Path directory) throws IOException {
+        return (attribute(directory, "mode") & STICKY_BIT) != 0;
+    }
+
+    private static int ownerOf(Path path) throws IOException {
+        return attribute(path, "uid");
     }
 
     private static int attribute(Path path, String name) throws IOException {

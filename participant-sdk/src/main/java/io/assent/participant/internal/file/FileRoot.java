@@ -10,10 +10,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The directory that holds the transactional files. It rejects paths that would leave it. */
+/**
+ * The directory {@code assent.files.root}, which holds the transactional files. It resolves the application's relative
+ * paths, and rejects those that would leave it.
+ */
 public final class FileRoot {
 
     private static final String STAGING = ".assent";
@@ -42,14 +46,37 @@ public final class FileRoot {
         }
     }
 
-    /** Returns whether the last mount that covers the directory is NFS with a cache of directory entries. */
+    /**
+     * Returns whether the directory is on NFS with a cache of directory entries.
+     *
+     * @param mounts the lines of {@code /proc/self/mounts}, in which a later mount hides an earlier one
+     */
     static boolean cachesLookups(Path directory, List<String> mounts) {
         return mounts.reversed().stream()
-                .map(line -> line.split(" ", -1))
-                .filter(mount -> mount.length > 3
-                        && (mount[1].equals("/") || (directory + "/").startsWith(mount[1].replace("\\040", " ") + "/")))
-                .limit(1)
-                .anyMatch(mount -> mount[2].startsWith("nfs") && !mount[3].contains("lookupcache=none"));
+                .flatMap(line -> Mount.parse(line).stream())
+                .filter(mount -> mount.covers(directory))
+                .findFirst()
+                .map(Mount::cachesLookups)
+                .orElse(false);
+    }
+
+    private record Mount(String point, String type, String options) {
+
+        /** Parses "device point type options ...", where a space in a path is written as its octal code. */
+        static Optional<Mount> parse(String line) {
+            String[] fields = line.split(" ", -1);
+            return fields.length > 3
+                    ? Optional.of(new Mount(fields[1].replace("\\040", " "), fields[2], fields[3]))
+                    : Optional.empty();
+        }
+
+        boolean covers(Path directory) {
+            return point.equals("/") || (directory + "/").startsWith(point + "/");
+        }
+
+        boolean cachesLookups() {
+            return type.startsWith("nfs") && !options.contains("lookupcache=none");
+        }
     }
 
     /** Returns the directory below which changes are staged. */
@@ -57,7 +84,12 @@ public final class FileRoot {
         return root.resolve(STAGING);
     }
 
-    /** Returns the location of a relative path. */
+    /** Returns the location of a path that {@link #resolve} has accepted before, without checking it again. */
+    Path resolveUnchecked(String path) {
+        return root.resolve(path);
+    }
+
+    /** Returns the location of a relative path, after checking that it is below the root and not reserved. */
     Path resolve(String path) {
         if (path.length() > MAX_PATH_LENGTH) {
             throw invalid(
@@ -94,7 +126,10 @@ public final class FileRoot {
         return location;
     }
 
-    /** Returns the normal form of a path, after checking that a file can be renamed to it or deleted there. */
+    /**
+     * Returns the normal form of a path, after checking that a file can be renamed to it or deleted there. The rename
+     * follows the commit, when a failure could no longer abort the transaction.
+     */
     String requireChangeable(String path) {
         Path target = resolve(path);
         Path parent = Objects.requireNonNull(target.getParent());
@@ -115,11 +150,15 @@ public final class FileRoot {
         return root.relativize(target).toString().replace(root.getFileSystem().getSeparator(), "/");
     }
 
-    /** File stores are compared by mount point too, because a rename also fails between two mounts of one device. */
+    /**
+     * Returns whether an atomic rename from the staging directory can reach the location. A rename fails even between
+     * two mounts of one device, and {@code FileStore.equals} tells those apart too.
+     */
     private boolean isOnStagingFileSystem(Path location) {
         try {
             return Files.getFileStore(location).equals(Files.getFileStore(staging()));
         } catch (NoSuchFileException e) {
+            // It has just been deleted, so its directory decides.
             return !location.equals(root) && isOnStagingFileSystem(Objects.requireNonNull(location.getParent()));
         } catch (IOException e) {
             throw new UncheckedIOException("Failed to determine the file system of " + location + ": " + e, e);

@@ -24,23 +24,27 @@ import java.util.WeakHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 
-/** Runs each change of a file as an action that locks the file's path. */
+/**
+ * Implements {@link TransactionalFiles}. Each change of a file runs as an action that locks the file's path.
+ * {@link FileChanges} stages the change at once, and applies it after the transaction has committed.
+ */
 public final class StagedFiles implements TransactionalFiles {
 
     private static final boolean HAS_SERVLETS =
             ClassUtils.isPresent("jakarta.servlet.ServletInputStream", StagedFiles.class.getClassLoader());
 
-    /** The stream of an archive delivers one entry after another, and an entry may be empty. */
-    private static final Pattern ARCHIVE = Pattern.compile("Zip|Jar|Archive");
+    /** Matches the class names of streams such as {@code ZipInputStream}. */
+    private static final Pattern ARCHIVE_STREAM = Pattern.compile("Zip|Jar|Archive");
 
+    /** The streams from which a write has read content. */
     private final Set<InputStream> consumed =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     private final ResolvedFiles resolved = new ResolvedFiles();
     private final FileRoot root;
     private final FileChanges changes;
@@ -56,30 +60,41 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void write(String path, InputStream content) {
-        run(path, target -> requireUnconsumed(content));
+        stage(path, target -> requireUnconsumed(content));
     }
 
-    /** A retried transaction passes the request's stream again, and would otherwise commit an empty file. */
+    /**
+     * Returns the content, unless it is empty only because it has been read before. A retried transaction passes the
+     * same stream again, and would otherwise commit an empty file.
+     */
     private InputStream requireUnconsumed(InputStream content) throws IOException {
         PushbackInputStream checked = new PushbackInputStream(content);
         int first = checked.read();
         if (first >= 0) {
             checked.unread(first);
             consumed.add(content);
-        } else if (consumed.contains(content)
-                && !ARCHIVE.matcher(content.getClass().getSimpleName()).find()) {
+            return checked;
+        }
+        if (consumed.contains(content) && !isArchive(content)) {
             throw new IOException("An earlier write has consumed the stream. If the transaction may be retried, open a"
                     + " new stream for each attempt, or pass a byte array.");
         }
-        if (first < 0 && HAS_SERVLETS && Servlets.isConsumedBody(content)) {
+        if (HAS_SERVLETS && Servlets.isConsumedBody(content)) {
             throw new IOException("The request's body has already been read, as a form or a multipart request is. Send"
                     + " the content as application/octet-stream, or accept a MultipartFile.");
         }
         return checked;
     }
 
-    /** A separate class, which is loaded only if the library is present. */
+    /** The stream of an archive is rightly used for several writes, one for each entry, and an entry may be empty. */
+    private static boolean isArchive(InputStream content) {
+        return ARCHIVE_STREAM.matcher(content.getClass().getSimpleName()).find();
+    }
+
+    /** A separate class, which is loaded only if the Servlet API is present. */
     private static final class Servlets {
+
+        /** Returns whether an empty stream is the body of the current request, although that request had content. */
         static boolean isConsumedBody(InputStream empty) {
             return empty instanceof ServletInputStream
                     && RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
@@ -91,7 +106,7 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void update(String path, Function<Optional<byte[]>, byte[]> change) {
-        run(path, target -> new ByteArrayInputStream(change.apply(changes.read(target))));
+        stage(path, target -> new ByteArrayInputStream(change.apply(changes.read(target))));
     }
 
     @Override
@@ -102,12 +117,18 @@ public final class StagedFiles implements TransactionalFiles {
         });
     }
 
-    /** The target is locked first, so that no failure that lets the transaction continue can follow the deletion. */
+    /**
+     * Stages the deletion of the source, and a copy of its content at the target.
+     *
+     * <p>The deletion must never commit without the copy. The target is therefore locked first, because the application
+     * may catch a lock conflict and continue. Any failure after the deletion is thrown as an
+     * {@link UncheckedIOException}, which aborts the transaction even if it is caught.
+     */
     @Override
     public void move(String source, String target) {
         Path file = root.resolve(source);
         runLocked(target, (id, change) -> {
-            run(source, null);
+            stageDeletion(source);
             try (InputStream content = Files.newInputStream(file)) {
                 return changes.stage(id, change, unused -> content);
             } catch (IOException | RuntimeException e) {
@@ -125,29 +146,35 @@ public final class StagedFiles implements TransactionalFiles {
         return location;
     }
 
-    private void run(String path, FileChanges.@Nullable ContentSource content) {
+    private void stage(String path, FileChanges.ContentSource content) {
         runLocked(path, (id, change) -> changes.stage(id, change, content));
     }
 
+    private void stageDeletion(String path) {
+        runLocked(path, (id, change) -> changes.stage(id, change, null));
+    }
+
+    /** Locks the path, and then calls the function that stages its change with the ID of the new action. */
     private void runLocked(String path, BiFunction<UUID, FileChanges.Change, FileChanges.Staged> stage) {
         FileChanges.Change change = new FileChanges.Change(root.requireChangeable(path));
-        ActionRunner.Lock lock =
-                new ActionRunner.Lock(lockKey(change.path()), lockTimeout, own -> conflict(change.path(), own));
+        ActionRunner.Lock lock = new ActionRunner.Lock(
+                lockKey(change.path()),
+                lockTimeout,
+                () -> new FileConflictException(change.path()),
+                () -> changedTwice(change.path()));
         actions.runLocked(changes, change, lock, id -> stage.apply(id, change));
     }
 
-    /** Paths that some file systems treat as the same have the same key. */
+    /** Ignores letter case and Unicode composition, because some file systems treat such paths as one file. */
     private static String lockKey(String path) {
         String folded =
                 Normalizer.normalize(path.toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
         return HexFormat.of().formatHex(Sha256.of(folded));
     }
 
-    private static RuntimeException conflict(String path, boolean ownTransaction) {
-        return ownTransaction
-                ? new IllegalStateException("This transaction has already attempted to change the file \"" + path
-                        + "\". Change each file once, with its final content. Names that differ only in letter"
-                        + " case count as one file.")
-                : new FileConflictException(path);
+    private static RuntimeException changedTwice(String path) {
+        return new IllegalStateException("This transaction has already attempted to change the file \"" + path
+                + "\". Change each file once, with its final content. Names that differ only in letter"
+                + " case count as one file.");
     }
 }

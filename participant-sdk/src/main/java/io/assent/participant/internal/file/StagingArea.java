@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,26 +26,33 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * The directory {@code .assent/<volume>} below the root, which holds one directory for each pending change.
+ * The directory {@code .assent/<volume>} below {@code assent.files.root}, in which {@link FileChanges} keeps one
+ * directory for each pending change. While the application runs, this class also removes abandoned ones.
  *
- * <p>The volume name is random and is stored in the participant's database. An instance that has mounted another
- * volume lacks the directory, and therefore cannot mistake a change that it does not see for one that is complete.
+ * <p>All instances must mount the same volume. One that had another would not see a staged change, and could take it
+ * for complete. The name {@code <volume>} is therefore random and stored in the participant's database, and an instance
+ * that lacks the directory fails.
  */
 public final class StagingArea implements SmartLifecycle {
 
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
-
+    private static final Pattern ACTION_ID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
     private static final Logger LOG = LoggerFactory.getLogger(StagingArea.class);
 
     private final Path directory;
-    private final @Nullable ActionJournal journal;
+
+    /** Tells the cleanup which actions are pending. Null if there is no cleanup. */
+    private final @Nullable ActionJournal journalForCleanup;
+
+    /** Null if the SDK is disabled. */
     private final @Nullable VolumeRevision revision;
+
     private @Nullable ScheduledExecutorService cleaner;
 
-    private StagingArea(Path directory, @Nullable ActionJournal journal, @Nullable VolumeRevision revision) {
-        this.revision = revision;
+    private StagingArea(Path directory, @Nullable ActionJournal journalForCleanup, @Nullable VolumeRevision revision) {
         this.directory = directory;
-        this.journal = journal;
+        this.journalForCleanup = journalForCleanup;
+        this.revision = revision;
     }
 
     /** Opens an area for tests that disable the SDK. */
@@ -93,6 +101,7 @@ public final class StagingArea implements SmartLifecycle {
         }
     }
 
+    /** Durably creates the directory of a volume, and returns its name. */
     private static String createVolume(FileRoot root, String name) {
         try {
             Files.createDirectories(root.staging().resolve(name));
@@ -126,14 +135,18 @@ public final class StagingArea implements SmartLifecycle {
     }
 
     /**
-     * Removes what a try step has staged after its action was cancelled. The directories are listed first: an intent is
-     * written before its directory, so one that is missing afterwards has been completed.
+     * Removes the directories that belong to no action. One remains if a slow thread stages a change after its action
+     * has been cancelled.
+     *
+     * <p>The directories must be listed before the journal is read. An action enters the journal before its directory
+     * is created, so a listed directory without an action is finished. In the other order, a change that is staged
+     * between the two reads would be removed.
      */
     void removeOrphans(ActionJournal actions) throws IOException {
         List<UUID> staged;
         try (Stream<Path> entries = Files.list(directory)) {
             staged = entries.map(entry -> String.valueOf(entry.getFileName()))
-                    .filter(name -> name.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"))
+                    .filter(ACTION_ID.asMatchPredicate())
                     .map(UUID::fromString)
                     .toList();
         }
@@ -147,7 +160,7 @@ public final class StagingArea implements SmartLifecycle {
 
     @Override
     public synchronized void start() {
-        ActionJournal actions = journal;
+        ActionJournal actions = journalForCleanup;
         if (actions == null || cleaner != null) {
             return;
         }

@@ -11,10 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tells the volume from an outdated copy, which has the same name.
+ * Detects that {@code assent.files.root} is an outdated copy of the volume, such as a restored snapshot, which has the
+ * right directories but lacks committed changes.
  *
- * <p>Each applied change raises the number of the empty file {@code .assent/<volume>.<number>}, and then the same
- * number in the database. A root whose number is lower than the database's therefore lacks a change.
+ * <p>The volume and the database each hold a revision number. On the volume, it is part of the name of the empty file
+ * {@code .assent/<volume>.<number>}. Each applied change raises the number there first, and then in the database. A
+ * volume whose number is lower than the database's therefore lacks a change.
  *
  * @param volume the directory {@code .assent/<volume>}
  */
@@ -25,17 +27,17 @@ record VolumeRevision(Path volume, ActionJournal journal) {
 
     /** Fails if this root lacks a change that an instance has applied. */
     void requireCurrent() throws IOException {
-        long stored = Long.parseLong(journal.sharedValue(KEY, () -> format(0)));
-        if (read() < stored && readAfresh() < stored) {
+        long inDatabase = Long.parseLong(journal.sharedValue(KEY, () -> format(0)));
+        if (revisionOnVolume() < inDatabase && uncachedRevisionOnVolume() < inDatabase) {
             throw new IOException("The directory in assent.files.root is a copy that lacks committed changes. Mount"
                     + " the same volume in all instances. To accept a restored copy, create the empty file "
-                    + fileOf(stored));
+                    + fileOf(inDatabase));
         }
     }
 
     /** Records that a change has been applied. */
     void advance() throws IOException {
-        long current = read();
+        long current = revisionOnVolume();
         try {
             if (current == 0) {
                 Files.write(fileOf(1), new byte[0]);
@@ -50,12 +52,13 @@ record VolumeRevision(Path volume, ActionJournal journal) {
     }
 
     /** Changes the directory first, so that the client of a network file system discards its cached listing. */
-    private long readAfresh() throws IOException {
+    private long uncachedRevisionOnVolume() throws IOException {
         Files.delete(Files.createTempFile(staging(), "probe", null));
-        return read();
+        return revisionOnVolume();
     }
 
-    private long read() throws IOException {
+    /** Returns the number in the name of the revision file, or 0 if there is no such file yet. */
+    private long revisionOnVolume() throws IOException {
         String pattern = Pattern.quote(volume.getFileName() + ".") + "\\d{" + DIGITS + "}";
         try (Stream<Path> files = Files.list(staging())) {
             return files.map(file -> String.valueOf(file.getFileName()))

@@ -47,6 +47,8 @@ import org.springframework.util.function.ThrowingSupplier;
  *
  * <p>Everything but the result is written through the spare connections of the SDK's pool, which neither branches nor
  * the application can take. No branch locks an intent, so a branch that waits for a spare connection cannot deadlock.
+ *
+ * <p>The journal also gives the handler for files access to {@linkplain #sharedValue values that all instances share}.
  * This class is thread-safe, reads only committed data, and reports failures as a {@link DataAccessException}.
  */
 public class ActionJournal {
@@ -162,11 +164,15 @@ public class ActionJournal {
         });
     }
 
-    /** Ensures that the branch has inserted its row. Otherwise {@link #hasBranchEnded} would take it for ended. */
+    /**
+     * Ensures that the branch has inserted its own row, which it may defer until it is needed. {@link #hasBranchEnded}
+     * tests the lock on that row. Without the row, a running branch would count as ended, and its action would be
+     * cancelled.
+     */
     private static void requireActiveBranch(BranchAccess branch, Intent intent) {
         try (Connection connection = ((BranchSession) branch).open(null)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
-            XaSession unused = XaSession.of(connection); // Unwrapping inserts a deferred row (rule R1).
+            XaSession unused = XaSession.of(connection); // Inserts the row if it is still deferred.
         } catch (SQLException e) {
             throw failure("start the action \"" + intent.handler() + "\"", e);
         }
@@ -204,9 +210,12 @@ public class ActionJournal {
     }
 
     /**
-     * Claims the next attempt to confirm or cancel, by raising the number of attempts from the one that the caller has
-     * read. Then reads the intent and the result together (rule R4). The commit of the claim also waits until a
-     * synchronous standby has both (P14).
+     * Claims the next attempt to confirm or cancel an action. The claim raises the number of attempts from the one that
+     * the caller has read, so only one of several instances succeeds.
+     *
+     * <p>It then reads the intent and the result in one statement, whose answer decides between confirm and cancel
+     * (rule R4). Because the claim is a write, its commit waits until a synchronous standby has both rows, so a
+     * failover cannot reverse that decision (rule P14).
      *
      * @return the values, or empty if the action has meanwhile been claimed, completed or marked as failed
      */
@@ -241,8 +250,10 @@ public class ActionJournal {
     }
 
     /**
-     * Deletes the intent and any result atomically (rule R5). It deletes only a result that exists, because InnoDB would
-     * otherwise lock a gap into which branches insert.
+     * Deletes the intent and any result atomically (rule R5).
+     *
+     * @param hasResult whether the action has a result. Deleting a missing one would make InnoDB lock a gap into which
+     *     branches insert.
      */
     public void delete(PendingAction action, boolean hasResult) {
         String[] key = {action.transaction().toString(), action.id().toString()};
@@ -255,7 +266,7 @@ public class ActionJournal {
         });
     }
 
-    /** Returns the transaction whose intent has the key. */
+    /** Returns the transaction whose action holds a lock. */
     public Optional<TransactionId> holderOf(String lockKey) {
         String query = "SELECT transaction_id FROM " + intents + " WHERE lock_key = ?";
         return read(connection -> Sql.text(connection, query, lockKey)).map(TransactionId::parse);
@@ -297,7 +308,7 @@ public class ActionJournal {
         List<PendingAction> oldest = select(limit, condition + " ORDER BY a.created_at", names);
         long listedAsFailed = oldest.stream().filter(PendingAction::failed).count();
         if (oldest.size() < limit) {
-            return new Troubled(oldest, oldest.size(), listedAsFailed);
+            return new Troubled(oldest, oldest.size(), listedAsFailed); // The list is complete, so it gives the counts.
         }
         String query = "SELECT COUNT(*), COUNT(NULLIF(a.failed, 0)) FROM " + intents + " a" + condition;
         Troubled counted = read(connection -> Sql.rows(
