@@ -13,7 +13,11 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.dao.DataAccessException;
 
-/** The action that invalidates a cache entry after its transaction. It reserves nothing. */
+/**
+ * The action handler that invalidates an entry of a {@link VersionedCache} once its distributed transaction has ended.
+ * As an action, the eviction is stored in the database, so it survives a crash and is retried while the cache is
+ * unavailable. It runs on a background thread, possibly in another instance or release of the service.
+ */
 public record CacheInvalidation(ListableBeanFactory beans)
         implements ActionHandler<CacheInvalidation.Entry, @Nullable Void> {
 
@@ -25,7 +29,7 @@ public record CacheInvalidation(ListableBeanFactory beans)
      *
      * @param manager the bean name of the cache manager
      * @param key the text of the key, or null for all entries
-     * @param prefix the key prefix of the versions in the evicting release, or null if it is unknown
+     * @param prefix the Redis key prefix of the versions in the release that recorded the action, or null if unknown
      */
     record Entry(
             String manager,
@@ -33,14 +37,20 @@ public record CacheInvalidation(ListableBeanFactory beans)
             @Nullable String key,
             @Nullable String prefix) {}
 
-    /** Checks that the invalidation will reach the caller's entries, although it runs on another thread. */
-    void requireReachable(Versions own, Entry entry) {
-        if (entry.key() == null && !own.provider().canClear()) {
-            throw new IllegalStateException("The cache \"" + own.cache().getName() + "\" cannot be cleared, because no"
-                    + " pattern matches its serialized keys. Serialize them with RedisSerializer.string().");
+    /**
+     * Checks, before an action is recorded, that it will reach the caller's entries. If the cache depends on a tenant
+     * that the background thread lacks, the action would invalidate other entries and leave the caller's stale.
+     *
+     * @param versions the versions as the calling thread sees them
+     */
+    void requireReachable(Versions versions, Entry entry) {
+        if (entry.key() == null && !versions.provider().canClear()) {
+            throw new IllegalStateException(
+                    "The cache \"" + versions.cache().getName() + "\" cannot be cleared, because no"
+                            + " pattern matches its serialized keys. Serialize them with RedisSerializer.string().");
         }
         try {
-            if (!own.isSharedWith(test -> holdsOnOtherThread(entry, test))) {
+            if (!versions.isSharedWith(test -> testOnBackgroundThread(entry, test))) {
                 throw dependsOnThread(entry, null);
             }
         } catch (CompletionException e) {
@@ -50,18 +60,14 @@ public record CacheInvalidation(ListableBeanFactory beans)
         }
     }
 
-    @Override
-    public @Nullable Void reserve(UUID id, Entry entry) {
-        return null;
-    }
-
-    private boolean holdsOnOtherThread(Entry entry, Predicate<Versions> test) {
-        AtomicBoolean holds = new AtomicBoolean();
+    /** Looks the cache up as confirm would, on a thread with only the captured values, and tests its versions. */
+    private boolean testOnBackgroundThread(Entry entry, Predicate<Versions> test) {
+        AtomicBoolean passed = new AtomicBoolean();
         new CallerContext(beans).rehearse(() -> {
             VersionedCache other = TypedCache.unwrap(cacheOf(entry));
-            holds.set(other != null && test.test(other.versions()));
+            passed.set(other != null && test.test(other.versions()));
         });
-        return holds.get();
+        return passed.get();
     }
 
     private static IllegalStateException dependsOnThread(Entry entry, @Nullable Throwable cause) {
@@ -76,12 +82,18 @@ public record CacheInvalidation(ListableBeanFactory beans)
         return beans.getBean(entry.manager(), CacheManager.class).getCache(entry.cache());
     }
 
+    /** An invalidation has nothing to reserve. */
+    @Override
+    public @Nullable Void reserve(UUID id, Entry entry) {
+        return null;
+    }
+
     @Override
     public void confirm(UUID id, Entry entry, @Nullable Void result) {
         invalidate(entry);
     }
 
-    /** The eviction may belong to a change that was independent of the aborted transaction. */
+    /** Invalidates too, because the eviction may belong to a change that committed although the transaction aborted. */
     @Override
     public void cancel(UUID id, Entry entry) {
         invalidate(entry);
@@ -100,14 +112,20 @@ public record CacheInvalidation(ListableBeanFactory beans)
     private static void invalidate(@Nullable Cache cache, Entry entry) {
         VersionedCache versioned = TypedCache.unwrap(cache);
         if (versioned != null) {
-            versioned.versions().requireAvailable();
-            versioned.versions().remove(entry.key());
-            Optional.ofNullable(entry.prefix())
-                    .flatMap(versioned.versions().provider()::withPrefix)
-                    .ifPresent(ofOtherRelease -> new Versions(ofOtherRelease).remove(entry.key()));
-            versioned.versions().requireAvailable();
+            removeVersion(versioned.versions(), entry);
         } else if (cache != null) {
-            cache.invalidate(); // This instance no longer lists the cache, but others may.
+            cache.invalidate(); // This release no longer has the cache in assent.cache.names, but others may.
         }
+    }
+
+    private static void removeVersion(Versions versions, Entry entry) {
+        // A decorator may hide an outage, in which the removal would be lost. A failed check makes the action retry.
+        versions.requireAvailable();
+        versions.remove(entry.key());
+        // The release that recorded the action may keep its versions under another prefix.
+        Optional.ofNullable(entry.prefix())
+                .flatMap(versions.provider()::withPrefix)
+                .ifPresent(ofOtherRelease -> new Versions(ofOtherRelease).remove(entry.key()));
+        versions.requireAvailable();
     }
 }

@@ -7,7 +7,6 @@ import io.assent.participant.internal.action.JournaledActions;
 import io.assent.participant.internal.value.CallerContext;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -24,32 +23,49 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentLruCache;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Makes every {@link CacheManager} bean return a {@link VersionedCache} for the configured names. */
+/**
+ * Puts the SDK between the application and the caches in {@code assent.cache.names}, by proxying two kinds of beans:
+ *
+ * <ul>
+ *   <li>A {@link CacheManager} returns a {@link VersionedCache} for those names. That combines two of the manager's own
+ *       caches: {@code <name>} for the values, and {@code <name>-versions} for their versions.
+ *   <li>A {@link CacheResolver} is checked by a {@link CheckedCacheResolver}.
+ * </ul>
+ */
 public final class CachePostProcessor implements BeanPostProcessor {
 
-    /** Follows the name of a cache in the name of its companion. */
     private static final String VERSIONS_SUFFIX = "-versions";
 
-    /** Further caches are assembled and checked again when they are used. */
+    /** A manager may have separate caches for each tenant. Beyond this number, they are assembled again when used. */
     private static final int MAX_RETAINED_CACHES = 4_096;
 
+    /**
+     * The two caches that a manager has returned for a name.
+     *
+     * @param manager the bean name of the manager
+     */
     private record Parts(
             String manager,
             String name,
             Cache values,
             @Nullable Cache versions) {}
 
-    private final ConcurrentLruCache<Parts, Cache> listed =
+    private final ConcurrentLruCache<Parts, Cache> assembled =
             new ConcurrentLruCache<>(MAX_RETAINED_CACHES, this::assemble);
-    private final boolean active;
+    private final boolean sdkActive;
     private final Set<String> names;
     private final CallerContext context;
     private final Supplier<ActionRunner> actions;
     private final Supplier<CacheInvalidation> handler;
 
-    /** Looks up other beans on first use. The settings of the caches matter only if the SDK is active. */
-    public CachePostProcessor(Set<String> names, ListableBeanFactory beans, boolean active) {
-        this.active = active;
+    /**
+     * Creates the post-processor. It looks up the other beans on first use.
+     *
+     * @param names the value of {@code assent.cache.names}
+     * @param sdkActive whether the SDK is active, so that the settings of the caches matter
+     */
+    public CachePostProcessor(Set<String> names, ListableBeanFactory beans, boolean sdkActive) {
+        this.sdkActive = sdkActive;
         this.context = new CallerContext(beans);
         this.names = Set.copyOf(names);
         this.actions = SingletonSupplier.of(() -> beans.getBean(ActionRunner.class));
@@ -58,51 +74,67 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        if (bean instanceof CacheResolver resolver && !(bean instanceof CacheManager)) {
-            return CheckedCacheResolver.isChecked(resolver) ? resolver : checked(resolver);
+        if (bean instanceof CacheManager manager) {
+            return proxyManager(manager, beanName);
         }
-        if (!(bean instanceof CacheManager manager)) {
-            return bean;
+        if (bean instanceof CacheResolver resolver && !CheckedCacheResolver.isChecked(resolver)) {
+            return proxyResolver(resolver);
         }
-        ProxyFactory proxy = proxyOf(manager, ClassUtils.getMethod(manager.getClass(), "getCache", String.class));
-        proxy.addAdvice((MethodInterceptor) call -> call.getMethod().getName().equals("getCache")
-                        && call.getArguments()[0] instanceof String name
-                        && names.contains(name)
-                ? versioned(manager, beanName, name)
-                : call.proceed());
+        return bean;
+    }
+
+    private Object proxyManager(CacheManager manager, String managerName) {
+        ProxyFactory proxy = proxyFactory(manager, ClassUtils.getMethod(manager.getClass(), "getCache", String.class));
         proxy.addAdvice((MethodInterceptor) call -> {
-            if (call.getMethod().getName().equals("resetCaches")) {
-                names.forEach(name ->
-                        Optional.ofNullable(versioned(manager, beanName, name)).ifPresent(Cache::clear));
+            String method = call.getMethod().getName();
+            if (method.equals("getCache") && call.getArguments()[0] instanceof String name && names.contains(name)) {
+                return versioned(manager, managerName, name);
+            }
+            if (method.equals("resetCaches")) {
+                clearVersionedCaches(manager, managerName);
             }
             return call.proceed();
         });
         return proxy.getProxy(CachePostProcessor.class.getClassLoader());
     }
 
-    private Object checked(CacheResolver resolver) {
+    /** A manager resets its own caches directly, so a reset in a transaction would not be repeated after the commit. */
+    private void clearVersionedCaches(CacheManager manager, String managerName) {
+        for (String name : names) {
+            Cache cache = versioned(manager, managerName, name);
+            if (cache != null) {
+                cache.clear();
+            }
+        }
+    }
+
+    private Object proxyResolver(CacheResolver resolver) {
         Method resolve =
                 ClassUtils.getMethod(resolver.getClass(), "resolveCaches", CacheOperationInvocationContext.class);
-        ProxyFactory proxy = proxyOf(resolver, resolve);
+        ProxyFactory proxy = proxyFactory(resolver, resolve);
         proxy.addAdvice(new CheckedCacheResolver(resolver, names));
         return proxy.getProxy(CachePostProcessor.class.getClassLoader());
     }
 
-    private static ProxyFactory proxyOf(Object target, Method intercepted) {
+    /** Prefers a subclass to a proxy of the interfaces, so that the application can still inject the bean's class. */
+    private static ProxyFactory proxyFactory(Object target, Method intercepted) {
+        boolean canOverride =
+                !Modifier.isFinal(target.getClass().getModifiers()) && !Modifier.isFinal(intercepted.getModifiers());
         ProxyFactory proxy = new ProxyFactory(target);
-        proxy.setProxyTargetClass(!Modifier.isFinal(target.getClass().getModifiers() | intercepted.getModifiers()));
+        proxy.setProxyTargetClass(canOverride);
         return proxy;
     }
 
     private @Nullable Cache versioned(CacheManager manager, String managerName, String name) {
         Cache values = manager.getCache(name);
-        if (values == null || TypedCache.unwrap(values) != null) {
+        boolean alreadyVersioned = TypedCache.unwrap(values) != null; // The manager delegates to another bean.
+        if (values == null || alreadyVersioned) {
             return values;
         }
         try {
-            return listed.get(new Parts(managerName, name, values, manager.getCache(name + VERSIONS_SUFFIX)));
+            return assembled.get(new Parts(managerName, name, values, manager.getCache(name + VERSIONS_SUFFIX)));
         } catch (StartupRefusedException e) {
-            // A tenant's cache is first used after the startup, when nothing else would show the remedy.
+            // Only a failed startup prints the remedy, but a tenant's cache is first used later.
             throw new IllegalStateException(e.getMessage() + " " + e.action(), e);
         }
     }
@@ -110,47 +142,53 @@ public final class CachePostProcessor implements BeanPostProcessor {
     private Cache assemble(Parts parts) {
         Cache versions = parts.versions();
         if (versions == null) {
-            throw CacheChecks.unusable(
+            throw CacheErrors.unusable(
                     parts.name(),
                     "its cache manager has no cache \"" + parts.name() + VERSIONS_SUFFIX + "\"",
                     "Add that name to spring.cache.cache-names, or to the caches of \"" + parts.manager() + "\".");
         }
-        // The cache may decorate a listed one, which withholds its native cache from a transaction.
+        // The checks call getNativeCache. In a transaction, that fails for a decorator of another VersionedCache.
         TransactionContext.Scope suspended = TransactionContext.suspend();
         try (suspended) {
-            VersionedCache cache =
-                    new VersionedCache(parts.values(), versions, invalidations(parts.manager(), parts.name()));
-            CacheChecks.checkSettings(cache, active);
+            VersionedCache cache = new VersionedCache(
+                    parts.values(), versions, new InvalidationsAsActions(parts.manager(), parts.name()));
+            CacheSettingsCheck.check(cache, sdkActive);
             return TypedCache.of(cache);
         }
     }
 
-    private VersionedCache.Invalidations invalidations(String managerName, String name) {
-        return new VersionedCache.Invalidations() {
-            @Override
-            public boolean isInDistributedTransaction() {
-                return TransactionContext.current() != null
-                        && actions.get() instanceof JournaledActions journaled
-                        && journaled.isInDistributedTransaction();
-            }
+    /** Records the invalidations of one cache as actions of the {@link CacheInvalidation} handler. */
+    private final class InvalidationsAsActions implements VersionedCache.Invalidations {
 
-            @Override
-            public Executor carry() {
-                return context.carry();
-            }
+        private final String managerName;
+        private final String cacheName;
 
-            @Override
-            public void record(Versions own, @Nullable String key) {
-                ((JournaledActions) actions.get())
-                        .runInChangedBranches(
-                                handler.get(),
-                                new CacheInvalidation.Entry(
-                                        managerName,
-                                        name,
-                                        key,
-                                        own.provider().prefix().orElse(null)),
-                                entry -> handler.get().requireReachable(own, entry));
-            }
-        };
+        InvalidationsAsActions(String managerName, String cacheName) {
+            this.managerName = managerName;
+            this.cacheName = cacheName;
+        }
+
+        @Override
+        public boolean isInDistributedTransaction() {
+            return TransactionContext.current() != null
+                    && actions.get() instanceof JournaledActions journaled
+                    && journaled.isInDistributedTransaction();
+        }
+
+        @Override
+        public Executor captureTenant() {
+            return context.carry();
+        }
+
+        @Override
+        public void removeAfterOutcome(Versions versions, @Nullable String keyText) {
+            JournaledActions journaled = (JournaledActions) actions.get();
+            CacheInvalidation invalidation = handler.get();
+            String prefix = versions.provider().prefix().orElse(null);
+            journaled.runInChangedBranches(
+                    invalidation,
+                    new CacheInvalidation.Entry(managerName, cacheName, keyText, prefix),
+                    entry -> invalidation.requireReachable(versions, entry));
+        }
     }
 }

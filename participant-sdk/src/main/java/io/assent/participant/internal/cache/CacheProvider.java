@@ -8,7 +8,10 @@ import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
-/** What the SDK knows about the implementation of a cache. The defaults assume nothing beyond Spring's interface. */
+/**
+ * Adapts a {@link VersionedCache} to the library behind one of Spring's caches. Redis and Caffeine have their own
+ * providers. Any other cache gets the defaults, which assume nothing beyond Spring's interface.
+ */
 interface CacheProvider {
 
     CacheProvider UNKNOWN = new CacheProvider() {};
@@ -17,6 +20,7 @@ interface CacheProvider {
             "org.springframework.data.redis.cache.RedisCache", CacheProvider.class.getClassLoader());
 
     static CacheProvider of(Cache cache) {
+        // Compares names, because Caffeine may be absent. An application's decorator counts as unknown.
         if (cache.getClass().getName().startsWith("org.springframework.cache.")
                 && cache.getNativeCache().getClass().getName().startsWith("com.github.benmanes.caffeine.")) {
             return new CaffeineProvider(cache.getNativeCache());
@@ -24,35 +28,40 @@ interface CacheProvider {
         return HAS_REDIS ? RedisProvider.of(cache) : UNKNOWN;
     }
 
-    /** Returns a text that is the same for keys that denote the same entry. */
+    /** Returns the text under which a key's version is stored. Keys that denote the same entry have the same text. */
     default String textOf(Object key) {
         return ObjectUtils.nullSafeToString(key);
     }
 
-    /** Returns the text to which the cache converts a key, if it has a converter for it. */
+    /** Returns the text that the cache's own key converter gives a key, or empty if it has no converter for it. */
     default Optional<String> convert(Object key) {
         return Optional.empty();
     }
 
-    /** Returns the key under which a value is stored. */
+    /** Combines the application's key and its version into the key under which the value is stored. */
     default Object valueKey(String version, Object key) {
         return new SimpleKey(version, key);
     }
 
     /**
-     * Identifies where this thread's entries are stored. Is empty if application code is involved, which may store
-     * them elsewhere or evict them asynchronously.
+     * Returns a value that is equal for two caches if they use the same entries, as seen by the calling thread.
+     *
+     * <p>It is empty if the library is unknown, or if a decorator or subclass of the application is involved. Such code
+     * may store entries elsewhere or evict them asynchronously, so {@link Versions} then verifies each effect.
      */
     default Optional<Object> location() {
         return Optional.empty();
     }
 
-    /** Returns the prefix of this thread's keys, if it is known. */
+    /** Returns the prefix that the cache adds to the calling thread's keys on its server, if that is known. */
     default Optional<String> prefix() {
         return Optional.empty();
     }
 
-    /** Returns the cache with another prefix on the same server, or nothing if that is this cache's own prefix. */
+    /**
+     * Returns a view of the same server with another key prefix, such as that of another release. Returns empty if that
+     * is this cache's own prefix, or the library has no prefixes.
+     */
     default Optional<Cache> withPrefix(String prefix) {
         return Optional.empty();
     }
@@ -67,16 +76,17 @@ interface CacheProvider {
         return false;
     }
 
-    /** Returns whether the entries are known to be on a server. */
+    /** Returns whether the entries are known to be on a server that all instances share. */
     default boolean isShared() {
         return false;
     }
 
-    /** Returns false if the cache is known to be unable to find all of its entries. */
+    /** Returns false if {@link #clear} is known to miss entries. */
     default boolean canClear() {
         return true;
     }
 
+    /** Removes all entries. */
     default void clear(Cache cache) {
         cache.invalidate();
     }

@@ -2,15 +2,19 @@ package io.assent.participant.internal.cache;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.springframework.aop.support.AopUtils;
 
-/** A Caffeine cache without a decorator of the application. */
+/**
+ * Adapts a {@link VersionedCache} to a Caffeine cache that the application has not decorated.
+ *
+ * <p>A value is normally stored under its key and that key's version. But a cache with an {@code Expiry} passes each
+ * key to the application's code, which expects its own. Such a cache keeps the plain keys, and this class removes a
+ * key's entry whenever the key is read with a new version.
+ */
 final class CaffeineProvider implements CacheProvider {
 
+    /** How many keys without an entry are remembered in any case, so that a small cache is not pruned all the time. */
     private static final int MAX_SPARE_KEYS = 1_000;
 
     /** For each cache with an {@code Expiry}, the version under which each key was last read. */
@@ -24,7 +28,7 @@ final class CaffeineProvider implements CacheProvider {
         this.caffeine = (Cache<Object, Object>) nativeCache;
     }
 
-    /** Has the text of the application's key, so that code can still select the native cache's keys by a pattern. */
+    /** A key with its version. It prints as the key alone, for applications that select native keys by a pattern. */
     private record ValueKey(String version, Object key) {
         @Override
         public String toString() {
@@ -32,50 +36,40 @@ final class CaffeineProvider implements CacheProvider {
         }
     }
 
-    /** Caffeine compares keys with {@code equals}, and equal keys can have different texts, as sets do. */
-    @Override
-    public String textOf(Object key) {
-        Object own = key instanceof ValueKey stored ? stored.key() : key;
-        return own instanceof String || own instanceof Number ? own.toString() : "#" + own.hashCode();
-    }
-
     /**
-     * An {@code Expiry} must receive the application's key, so the first reader of a version removes the entry instead.
-     * That removal includes a load in progress, so any later entry was loaded after the version had been created.
+     * Uses the hash code for all but strings and numbers. Caffeine compares keys with {@code equals}, and equal keys
+     * can print differently, as two sets do. An eviction with one would then miss the version of the other.
      */
     @Override
+    public String textOf(Object key) {
+        Object plain = key instanceof ValueKey stored ? stored.key() : key;
+        return plain instanceof String || plain instanceof Number ? plain.toString() : "#" + plain.hashCode();
+    }
+
+    @Override
     public Object valueKey(String version, Object key) {
-        if (caffeine.policy().expireVariably().isEmpty()) {
+        boolean hasExpiry = caffeine.policy().expireVariably().isPresent();
+        if (!hasExpiry) {
             return new ValueKey(version, key);
         }
-        Map<Object, String> lastRead = LAST_READ.get(caffeine, unused -> new ConcurrentHashMap<>());
-        if (!version.equals(lastRead.get(key))) {
-            if (lastRead.size() > 2 * caffeine.estimatedSize() + MAX_SPARE_KEYS) {
-                lastRead.keySet().retainAll(caffeine.asMap().keySet());
-            }
-            caffeine.invalidate(key);
-            lastRead.put(key, version);
-        }
+        removeEntryOfOtherVersion(version, key);
         return key;
     }
 
-    /** Returns a view of the native cache that invalidates through the listed cache. */
-    static Object guard(Object nativeCache, VersionedCache listed) {
-        InvocationHandler handler = (proxy, method, arguments) -> {
-            switch (method.getName()) {
-                case "invalidate" -> listed.evict(arguments[0]);
-                case "invalidateAll" -> {
-                    if (arguments == null) {
-                        listed.clear();
-                    } else {
-                        ((Iterable<?>) arguments[0]).forEach(listed::evict);
-                    }
-                }
-                case "stats", "estimatedSize", "toString", "hashCode", "equals" -> {}
-                default -> listed.requireNativeAccess();
-            }
-            return AopUtils.invokeJoinpointUsingReflection(nativeCache, method, arguments);
-        };
-        return Proxy.newProxyInstance(Cache.class.getClassLoader(), new Class<?>[] {Cache.class}, handler);
+    /** Caffeine's removal includes a load in progress, so any later entry was loaded after this version was created. */
+    private void removeEntryOfOtherVersion(String version, Object key) {
+        Map<Object, String> lastRead = LAST_READ.get(caffeine, unused -> new ConcurrentHashMap<>());
+        if (!version.equals(lastRead.get(key))) {
+            pruneIfLarge(lastRead);
+            caffeine.invalidate(key);
+            lastRead.put(key, version);
+        }
+    }
+
+    /** Forgets the keys whose entries have left the cache, once they are the majority. */
+    private void pruneIfLarge(Map<Object, String> lastRead) {
+        if (lastRead.size() > 2 * caffeine.estimatedSize() + MAX_SPARE_KEYS) {
+            lastRead.keySet().retainAll(caffeine.asMap().keySet());
+        }
     }
 }

@@ -3,7 +3,6 @@ package io.assent.participant.internal.cache;
 import io.assent.participant.TransactionContext;
 import java.lang.reflect.Method;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -24,8 +23,14 @@ import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
 
 /**
- * Rejects a resolver of the application that replaces a listed cache with one that the SDK does not invalidate. It also
- * records the evictions of asynchronous methods, because only a resolver sees their calls on the transaction's thread.
+ * Wraps a {@link CacheResolver}, which Spring asks for the caches of each call of a method with a cache annotation. It
+ * serves either as a resolver itself, or as the advice of a resolver bean's proxy.
+ *
+ * <p>It rejects a resolver that replaces a <em>listed</em> cache, one in {@code assent.cache.names}, with a cache that
+ * the SDK does not invalidate. It also records the evictions of asynchronous methods, because only the resolver sees
+ * their calls on the transaction's thread.
+ *
+ * @param names the names of the listed caches
  */
 record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implements CacheResolver, MethodInterceptor {
 
@@ -48,25 +53,38 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
     @Override
     public Collection<? extends Cache> resolveCaches(CacheOperationInvocationContext<?> invocation) {
         Collection<? extends Cache> caches = resolver.resolveCaches(invocation);
-        long listed = invocation.getOperation().getCacheNames().stream()
+        requireNoReplacement(invocation, caches);
+        if (TransactionContext.current() != null && evictsLater(invocation.getOperation(), invocation.getMethod())) {
+            // The thread that completes the result has no transaction, so the eviction is recorded now. The key is not
+            // known yet, so it covers all entries.
+            caches.stream().filter(CheckedCacheResolver::isProtected).forEach(Cache::clear);
+        }
+        return caches;
+    }
+
+    private void requireNoReplacement(
+            CacheOperationInvocationContext<?> invocation, Collection<? extends Cache> caches) {
+        long listedInAnnotation = invocation.getOperation().getCacheNames().stream()
                 .filter(names::contains)
                 .count();
-        List<String> others = caches.stream()
-                .filter(cache -> (listed > 0 || names.contains(cache.getName())) && !isConsistent(cache))
+        // If the annotation names a listed cache, a replacement can have any name, such as one with a tenant.
+        List<String> unprotected = caches.stream()
+                .filter(cache -> listedInAnnotation > 0 || names.contains(cache.getName()))
+                .filter(cache -> !isProtected(cache))
                 .map(Cache::getName)
                 .toList();
-        if (!Collections.disjoint(others, names) || (!others.isEmpty() && caches.size() - others.size() < listed)) {
+        if (unprotected.isEmpty()) {
+            return;
+        }
+        boolean replacedUnderSameName = unprotected.stream().anyMatch(names::contains);
+        boolean replacedUnderOtherName = caches.size() - unprotected.size() < listedInAnnotation;
+        if (replacedUnderSameName || replacedUnderOtherName) {
             throw new IllegalStateException(
                     "The method " + invocation.getMethod().getName()
-                            + " uses a cache in assent.cache.names, but its CacheResolver returned " + others
+                            + " uses a cache in assent.cache.names, but its CacheResolver returned " + unprotected
                             + ", which could keep stale values. Obtain the cache from a CacheManager bean by its"
                             + " listed name, and select a tenant's cache inside that manager.");
         }
-        if (TransactionContext.current() != null && evictsLater(invocation.getOperation(), invocation.getMethod())) {
-            // The key is unknown here, and the thread that completes the result has no transaction.
-            caches.stream().filter(CheckedCacheResolver::isConsistent).forEach(Cache::clear);
-        }
-        return caches;
     }
 
     /** Returns whether Spring applies an eviction or a put only when the method's asynchronous result completes. */
@@ -80,7 +98,8 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
                         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()) != null);
     }
 
-    private static boolean isConsistent(Cache cache) {
+    /** Returns whether a cache cannot keep stale values, because it is versioned or stores nothing. */
+    private static boolean isProtected(Cache cache) {
         return Decorators.layersOf(cache)
                 .anyMatch(layer -> TypedCache.unwrap(layer) != null || layer instanceof NoOpCache);
     }

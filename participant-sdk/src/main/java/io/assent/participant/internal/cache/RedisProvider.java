@@ -31,20 +31,27 @@ import org.springframework.data.redis.serializer.RedisSerializationContext.Seria
 import org.springframework.data.redis.util.ByteUtils;
 
 /**
- * A cache of Spring Data Redis. This class is loaded only if that library is present.
+ * Adapts a {@link VersionedCache} to a cache of Spring Data Redis. This class is loaded only if that library is
+ * present.
  *
- * @param redis the cache itself, or null if a decorator of the application hides it
- * @param decorated the cache itself or the one behind its decorators, or null if that cannot be found
+ * <p>The application may have decorated the cache. The SDK then only reads the key format from the cache behind the
+ * decorators, and never bypasses them.
+ *
+ * @param undecorated the cache, or null if the application has decorated it
+ * @param underlying the cache itself or the one behind its decorators, or null if that cannot be found
  */
 record RedisProvider(
         RedisCacheWriter writer,
-        @Nullable RedisCache redis,
-        @Nullable RedisCache decorated) implements CacheProvider {
+        @Nullable RedisCache undecorated,
+        @Nullable RedisCache underlying) implements CacheProvider {
 
     private static final int SCAN_BATCH_SIZE = 1_000;
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\]\\\\]");
 
-    /** The text of all keys whose converter is unknown. Any two of them may denote the same entry. */
+    /**
+     * The one text for all keys whose converter is hidden. Any two of them may denote the same entry, so they share a
+     * version, and an eviction of one invalidates all.
+     */
     private static final String ANY_KEY = "assent-any-key";
 
     static CacheProvider of(Cache cache) {
@@ -52,24 +59,24 @@ record RedisProvider(
         if (!(target.getNativeCache() instanceof RedisCacheWriter writer)) {
             return UNKNOWN;
         }
-        return new RedisProvider(
-                writer,
-                target instanceof RedisCache redis && TypedCache.unwrap(target) == null ? redis : null,
-                Decorators.layersOf(target)
-                        .filter(RedisCache.class::isInstance)
-                        .map(RedisCache.class::cast)
-                        .findFirst()
-                        .orElse(null));
+        // A TypedCache is a RedisCache too, but it acts as a decorator.
+        RedisCache undecorated = target instanceof RedisCache redis && TypedCache.unwrap(target) == null ? redis : null;
+        RedisCache underlying = Decorators.layersOf(target)
+                .filter(RedisCache.class::isInstance)
+                .map(RedisCache.class::cast)
+                .findFirst()
+                .orElse(null);
+        return new RedisProvider(writer, undecorated, underlying);
     }
 
     @Override
     public Optional<String> prefix() {
-        return Optional.ofNullable(decorated).map(RedisProvider::prefixOf).filter(prefix -> !prefix.isEmpty());
+        return Optional.ofNullable(underlying).map(RedisProvider::prefixOf).filter(prefix -> !prefix.isEmpty());
     }
 
     @Override
     public Optional<Cache> withPrefix(String prefix) {
-        return Optional.ofNullable(decorated)
+        return Optional.ofNullable(underlying)
                 .filter(cache -> !prefixOf(cache).equals(prefix))
                 .map(cache -> new RedisCacheManager(
                                 writer, cache.getCacheConfiguration().computePrefixWith(name -> prefix))
@@ -78,12 +85,12 @@ record RedisProvider(
 
     @Override
     public Optional<String> convert(Object key) {
-        if (decorated == null) {
-            boolean plain = key instanceof String || key instanceof Number || key instanceof UUID;
-            return plain ? Optional.empty() : Optional.of(ANY_KEY);
+        if (underlying == null) {
+            boolean hasStandardText = key instanceof String || key instanceof Number || key instanceof UUID;
+            return hasStandardText ? Optional.empty() : Optional.of(ANY_KEY);
         }
         try {
-            return Optional.of(decorated.getCacheConfiguration())
+            return Optional.of(underlying.getCacheConfiguration())
                     .map(RedisCacheConfiguration::getConversionService)
                     .filter(service -> service.canConvert(key.getClass(), String.class))
                     .map(service -> service.convert(key, String.class));
@@ -93,30 +100,37 @@ record RedisProvider(
     }
 
     /**
-     * Redis applies the key converters to the elements of a list, but not to those of a {@code SimpleKey}. The key
-     * comes first, so that a pattern for its prefix still matches.
+     * Returns a list, because Spring applies the application's key converters to the elements of a list, but not to
+     * those of a {@code SimpleKey}. The key comes first, so that a pattern for its beginning still matches.
      */
     @Override
     public Object valueKey(String version, Object key) {
         return List.of(key, version);
     }
 
-    /** A function for the time to live must see the application's key, and the value, which only a put passes. */
     @Override
-    @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     public <T> @Nullable T load(Cache cache, Object key, Callable<T> loader) {
-        RedisCache plain = redis;
-        if (plain == null
-                || !isSprings(plain)
-                || plain.getCacheConfiguration().getTtlFunction() instanceof FixedDurationTtlFunction) {
-            return cache.get(key, loader);
-        }
-        RedisCacheConfiguration settings = plain.getCacheConfiguration();
-        Object own = Objects.requireNonNull(((List<?>) key).getFirst());
-        Cache view = new RedisCache(
-                plain.getName(),
-                writer,
-                settings.entryTtl((ignored, value) -> settings.getTtlFunction().getTimeToLive(own, value))) {};
+        RedisCache redis = undecorated;
+        return redis != null && isSpringClass(redis) && hasTtlFunction(redis)
+                ? loadWithTtlFunction(redis, key, loader)
+                : cache.get(key, loader);
+    }
+
+    private static boolean hasTtlFunction(RedisCache cache) {
+        return !(cache.getCacheConfiguration().getTtlFunction() instanceof FixedDurationTtlFunction);
+    }
+
+    /**
+     * Loads a value so that the application's function for the time to live receives the application's key and the
+     * value. {@code get(key, loader)} would pass it the versioned key and no value, so this uses a get and a put.
+     */
+    @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
+    private <T> @Nullable T loadWithTtlFunction(RedisCache redis, Object key, Callable<T> loader) {
+        RedisCacheConfiguration settings = redis.getCacheConfiguration();
+        Object applicationKey = Objects.requireNonNull(((List<?>) key).getFirst()); // See valueKey.
+        RedisCacheConfiguration withApplicationKey = settings.entryTtl(
+                (versionedKey, stored) -> settings.getTtlFunction().getTimeToLive(applicationKey, stored));
+        Cache view = new RedisCache(redis.getName(), writer, withApplicationKey) {}; // The constructor is protected.
         Cache.ValueWrapper cached = view.get(key);
         if (cached != null) {
             return (T) cached.get();
@@ -125,7 +139,7 @@ record RedisProvider(
         try {
             value = loader.call();
         } catch (Exception e) {
-            throw new Cache.ValueRetrievalException(own, loader, e);
+            throw new Cache.ValueRetrievalException(applicationKey, loader, e);
         }
         view.put(key, value);
         return value;
@@ -141,14 +155,16 @@ record RedisProvider(
         return location().isEmpty();
     }
 
+    /** Returns the connection factory and the key prefix, provided that only Spring's own classes are involved. */
     @Override
     public Optional<Object> location() {
-        RedisCache cache = redis;
-        return cache == null || !isSprings(cache) || !hasPlainKeys(cache)
-                ? Optional.empty()
-                : connections()
-                        .filter(RedisProvider::isSprings)
-                        .map(factory -> List.of(factory, ByteBuffer.wrap(serialize(cache, prefixOf(cache)))));
+        RedisCache cache = undecorated;
+        if (cache == null || !isSpringClass(cache) || !serializesKeysAsText(cache)) {
+            return Optional.empty();
+        }
+        return connectionFactory()
+                .filter(RedisProvider::isSpringClass)
+                .map(factory -> List.of(factory, ByteBuffer.wrap(serialize(cache, prefixOf(cache)))));
     }
 
     private static String prefixOf(RedisCache cache) {
@@ -161,54 +177,61 @@ record RedisProvider(
                 cache.getCacheConfiguration().getKeySerializationPair().write(key));
     }
 
-    private static boolean hasPlainKeys(RedisCache cache) {
+    private static boolean serializesKeysAsText(RedisCache cache) {
         return cache.getCacheConfiguration()
                 .getKeySerializationPair()
                 .write("*")
                 .equals(StandardCharsets.UTF_8.encode("*"));
     }
 
-    /** Spring's writer does not expose its connection factory. */
-    private Optional<Object> connections() {
+    /** Reads the factory from a field of Spring's writer, which does not expose it. Empty for any other writer. */
+    private Optional<Object> connectionFactory() {
         return Optional.of(writer)
-                .filter(RedisProvider::isSprings)
+                .filter(RedisProvider::isSpringClass)
                 .map(DirectFieldAccessor::new)
                 .filter(fields -> fields.isReadableProperty("connectionFactory"))
                 .map(fields -> fields.getPropertyValue("connectionFactory"));
     }
 
-    private static boolean isSprings(Object part) {
+    /** Returns whether an object is Spring's own, and not a subclass or proxy that could behave differently. */
+    private static boolean isSpringClass(Object part) {
         return part.getClass().getName().startsWith("org.springframework.data.redis.") && !AopUtils.isAopProxy(part);
     }
 
     /** Falls back to SCAN, because many servers deny the KEYS command that Spring uses by default. */
     @Override
     public void clear(Cache cache) {
-        RedisCache plain = redis;
-        if (plain == null || location().isEmpty()) {
+        RedisCache redis = undecorated;
+        if (redis == null || location().isEmpty()) {
             cache.invalidate();
-        } else if (WILDCARD.matcher(prefixOf(plain)).find()) {
-            clearByScan(plain); // Spring does not escape the prefix.
+        } else if (WILDCARD.matcher(prefixOf(redis)).find()) {
+            clearByScan(redis); // Spring's pattern would take these characters of the prefix for wildcards.
         } else {
             try {
                 cache.invalidate();
             } catch (DataAccessException e) {
-                clearByScan(plain);
+                clearByScan(redis);
             }
         }
     }
 
     private void clearByScan(RedisCache cache) {
-        byte[] pattern = serialize(cache, WILDCARD.matcher(prefixOf(cache)).replaceAll("\\\\$0") + "*");
-        RedisConnectionFactory factory = (RedisConnectionFactory) connections().orElseThrow();
+        String escapedPrefix = WILDCARD.matcher(prefixOf(cache)).replaceAll("\\\\$0");
+        byte[] pattern = serialize(cache, escapedPrefix + "*");
+        RedisConnectionFactory factory =
+                (RedisConnectionFactory) connectionFactory().orElseThrow();
         try (RedisConnection connection = factory.getConnection()) {
             BatchStrategies.scan(SCAN_BATCH_SIZE).cleanCache(connection, cache.getName(), pattern);
         }
     }
 
+    /**
+     * Returns whether the serialized pattern {@code <prefix>*} can match a serialized key: the two must be equal up to
+     * the asterisk. They are not if the serializer writes the length first, as Java serialization does.
+     */
     @Override
     public boolean canClear() {
-        RedisCache cache = redis;
+        RedisCache cache = undecorated;
         if (cache == null) {
             return true;
         }
@@ -228,7 +251,7 @@ record RedisProvider(
     @Override
     public void checkForVersions(Cache cache) {
         if (settings().filter(settings -> !settings.usePrefix()).isPresent()) {
-            throw CacheChecks.unusable(
+            throw CacheErrors.unusable(
                     cache.getName(),
                     "it has no key prefix, so it would overwrite and delete other keys",
                     "Give it a configuration with a key prefix.");
@@ -236,15 +259,15 @@ record RedisProvider(
         if (settings()
                 .filter(settings -> !storesStrings(settings.getValueSerializationPair()))
                 .isPresent()) {
-            throw CacheChecks.unusable(
+            throw CacheErrors.unusable(
                     cache.getName(),
                     "its serializer cannot store strings",
                     "Give it a configuration of its own with withCacheConfiguration, which serializes values with"
                             + " RedisSerializer.string() and has a time to live.");
         }
-        if (connections().orElse(null) instanceof LettuceConnectionFactory lettuce
+        if (connectionFactory().orElse(null) instanceof LettuceConnectionFactory lettuce
                 && Lettuce.readsFromReplicas(lettuce)) {
-            throw CacheChecks.unusable(
+            throw CacheErrors.unusable(
                     cache.getName(),
                     "it reads from replicas, which can lag behind an invalidation",
                     "Give its cache manager a connection factory with ReadFrom.UPSTREAM.");
@@ -261,10 +284,10 @@ record RedisProvider(
     }
 
     private Optional<RedisCacheConfiguration> settings() {
-        return Optional.ofNullable(redis).map(RedisCache::getCacheConfiguration);
+        return Optional.ofNullable(undecorated).map(RedisCache::getCacheConfiguration);
     }
 
-    /** A separate class, which is loaded only if the library is present. */
+    /** A separate class, which is loaded only if Lettuce is present. */
     private static final class Lettuce {
 
         static boolean readsFromReplicas(LettuceConnectionFactory factory) {

@@ -20,16 +20,20 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives a listed cache the Spring class of the cache that it replaces. Application code that tests for that class would
- * otherwise skip its eviction. An AOP proxy does not suffice, because these classes have final methods that read
- * fields.
+ * Makes a {@link VersionedCache} an instance of the Spring class whose place it takes, such as {@code RedisCache}.
+ * Application code that evicts only after an {@code instanceof} test would otherwise skip its eviction.
+ *
+ * <p>The application receives a generated subclass, whose calls come to {@link #intercept}. It is built with the
+ * original's constructor arguments. An AOP proxy would not do, because its fields are empty, and these classes have
+ * final methods that read them.
  */
 record TypedCache(VersionedCache versioned) implements MethodInterceptor {
 
     private static final boolean HAS_CONTEXT_SUPPORT = ClassUtils.isPresent(
             "org.springframework.cache.transaction.TransactionAwareCacheDecorator", TypedCache.class.getClassLoader());
 
-    private static final Map<List<Object>, Method> OPERATIONS =
+    /** The methods of the interface {@link Cache}, by name and parameter types. */
+    private static final Map<List<Object>, Method> CACHE_METHODS =
             Stream.of(Cache.class.getMethods()).collect(Collectors.toMap(TypedCache::signatureOf, method -> method));
 
     /** Returns the cache that the application receives. */
@@ -45,6 +49,7 @@ record TypedCache(VersionedCache versioned) implements MethodInterceptor {
         return cache instanceof VersionedCache plain ? plain : null;
     }
 
+    /** Returns a subclass of the original's Spring class, or the versioned cache itself for any other class. */
     private Cache imitate(Cache original) {
         if (HAS_CONTEXT_SUPPORT && original instanceof TransactionAwareCacheDecorator decorator) {
             return subclass(
@@ -57,7 +62,7 @@ record TypedCache(VersionedCache versioned) implements MethodInterceptor {
                     CaffeineCache.class,
                     new Class<?>[] {String.class, com.github.benmanes.caffeine.cache.Cache.class, boolean.class},
                     caffeine.getName(),
-                    CaffeineProvider.guard(caffeine.getNativeCache(), versioned),
+                    NativeCaffeineGuard.guard(caffeine.getNativeCache(), versioned),
                     caffeine.isAllowNullValues());
         }
         if (CacheProvider.HAS_REDIS && original instanceof RedisCache redis) {
@@ -78,17 +83,19 @@ record TypedCache(VersionedCache versioned) implements MethodInterceptor {
         return (Cache) enhancer.create(parameters, arguments);
     }
 
+    /** Sends the methods of {@link Cache} to the versioned cache, and leaves all others to the imitated class. */
     @Override
     public @Nullable Object intercept(Object cache, Method method, Object[] arguments, MethodProxy inherited)
             throws Throwable {
         if (method.getName().equals("clear")) {
-            versioned.clear(); // This includes Redis's variant with a pattern, which need not match the versions.
+            // RedisCache.clear(pattern) also clears everything, because its pattern need not match the versions' keys.
+            versioned.clear();
             return null;
         }
-        Method operation = OPERATIONS.get(signatureOf(method));
-        return operation == null
+        Method cacheMethod = CACHE_METHODS.get(signatureOf(method));
+        return cacheMethod == null
                 ? inherited.invokeSuper(cache, arguments)
-                : AopUtils.invokeJoinpointUsingReflection(versioned, operation, arguments);
+                : AopUtils.invokeJoinpointUsingReflection(versioned, cacheMethod, arguments);
     }
 
     private static List<Object> signatureOf(Method method) {

@@ -31,17 +31,22 @@ public final class UnlistedCacheWarning extends StaticMethodMatcherPointcut impl
     private final Set<String> listed;
     private final BooleanSupplier inTransaction;
 
-    /** Limited to the names in the application's annotations. */
+    /** The caches that have had their warning. Only names from annotations are added, so it stays small. */
     private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
-    /** Creates the advice, with a test of whether the thread's work commits with a distributed transaction. */
+    /**
+     * Creates the advice, which is also its own pointcut.
+     *
+     * @param listed the value of {@code assent.cache.names}
+     * @param inTransaction reports whether the thread's work commits with a distributed transaction
+     */
     public UnlistedCacheWarning(Set<String> listed, BooleanSupplier inTransaction) {
         this.listed = Set.copyOf(listed);
         this.inTransaction = inTransaction;
         setClassFilter(operations::isCandidateClass);
     }
 
-    /** Spring applies the operations of an initiating method after its transaction has committed. */
+    /** Skips a {@code @DistributedTransactional} method, because Spring changes its caches only after the commit. */
     @Override
     public boolean matches(Method method, Class<?> type) {
         return unlistedCaches(method, type).findAny().isPresent() && !AnnotationPointcuts.isDistributed(method, type);

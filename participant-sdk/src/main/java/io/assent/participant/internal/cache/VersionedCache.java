@@ -4,7 +4,6 @@ import io.assent.participant.TransactionContext;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -22,17 +21,27 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * A cache whose entries cannot outlive their invalidation (rule R9).
+ * The cache that the application uses for a name in {@code assent.cache.names}. Unlike an ordinary cache, it does not
+ * let a slow reader store an old value after that value has been invalidated (rule R9).
  *
- * <p>A companion cache holds a random version for each key. A reader obtains the version before it loads a value, and
- * stores the value under that version. An invalidation removes the version, so a value that was loaded before it is
- * unreachable, however late it is stored. Puts invalidate too, because they could overwrite a newer value.
+ * <p>A second cache, {@link Versions}, holds a random version for each key. A reader obtains the version before it
+ * loads a value, and stores the value under the key and that version. An invalidation removes the version, so a value
+ * that was loaded before it is unreachable, however late it is stored. A put only invalidates, because it could
+ * overwrite a newer value.
+ *
+ * <p>The caller's transaction decides what it may do:
+ *
+ * <ul>
+ *   <li>Without a transaction, it reads and fills the cache, and invalidates at once.
+ *   <li>In a local transaction, it reads but does not fill. It invalidates at once, and again at the end.
+ *   <li>In a distributed transaction, it bypasses the cache. Its invalidations take effect after the outcome.
+ * </ul>
  */
 final class VersionedCache implements Cache {
 
     private static final int MAX_KEY_LENGTH = 10_000;
 
-    private static final ClassValue<Boolean> HAS_TEXT = new ClassValue<>() {
+    private static final ClassValue<Boolean> HAS_USABLE_TO_STRING = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
             return type.isArray() || ClassUtils.getMethod(type, "toString").getDeclaringClass() != Object.class;
@@ -40,22 +49,24 @@ final class VersionedCache implements Cache {
     };
 
     /**
-     * The results of the loads inside this thread's outermost one. They bypass the caches, because invalidations are
-     * applied in any order, so the outer value could otherwise be rebuilt from an outdated inner one.
+     * Set while this thread runs a loader, to the results of the cached methods that the loader has called.
+     *
+     * <p>Those nested calls bypass the caches. A transaction's invalidations are applied in any order, so an outer
+     * value that is already invalidated could otherwise be rebuilt from an inner one that is not yet.
      */
     private static final ThreadLocal<@Nullable Map<Object, @Nullable Object>> NESTED_LOADS = new ThreadLocal<>();
 
-    /** Decides when an invalidation takes effect. */
+    /** Connects the cache to the caller's distributed transaction and tenant. */
     interface Invalidations {
 
         /** Returns whether this thread may have uncommitted changes that the cache must not hide or receive. */
         boolean isInDistributedTransaction();
 
-        /** Removes a version, or all if the key is null, after the distributed transaction has ended. */
-        void record(Versions versions, @Nullable String key);
+        /** Removes the version of a key, or all versions if it is null, after the distributed transaction has ended. */
+        void removeAfterOutcome(Versions versions, @Nullable String keyText);
 
-        /** Returns an executor that later runs a task for the present tenant. */
-        Executor carry();
+        /** Returns an executor that later runs a task with the tenant that this thread has now. */
+        Executor captureTenant();
     }
 
     private final Cache values;
@@ -89,6 +100,7 @@ final class VersionedCache implements Cache {
         return values.getNativeCache();
     }
 
+    /** Fails if this thread must not use the native cache. */
     void requireNativeAccess() {
         if (invalidations.isInDistributedTransaction()) {
             throw new IllegalTransactionStateException("The native cache of \"" + getName() + "\" is unavailable in a"
@@ -99,33 +111,76 @@ final class VersionedCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        Object versioned = readableKey(key);
-        return versioned == null ? null : values.get(versioned);
+        Object valueKey = findValueKey(key);
+        return valueKey == null ? null : values.get(valueKey);
     }
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-        Object versioned = readableKey(key);
-        return versioned == null ? null : values.get(versioned, type);
+        Object valueKey = findValueKey(key);
+        return valueKey == null ? null : values.get(valueKey, type);
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        Map<Object, @Nullable Object> nested = NESTED_LOADS.get();
-        if (mayFill() && nested == null) {
-            return load(versioned(key), loader);
+        if (!mayFill()) {
+            return getWithoutFilling(key, loader);
         }
+        Map<Object, @Nullable Object> nestedResults = NESTED_LOADS.get();
+        return nestedResults == null ? getOrFill(key, loader) : getNested(key, loader, nestedResults);
+    }
+
+    /**
+     * Only a thread without a transaction may store values. A transaction may read its own uncommitted changes, or a
+     * snapshot that is older than the version.
+     */
+    private boolean mayFill() {
+        return TransactionContext.current() == null && !TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
+    private <T> @Nullable T getWithoutFilling(Object key, Callable<T> loader) {
         ValueWrapper cached = get(key);
         try {
-            if (nested != null && mayFill()) {
-                Object versioned = List.of(versionOf(key), key);
-                if (!nested.containsKey(versioned)) {
-                    nested.put(versioned, loader.call());
-                }
-                return (T) nested.get(versioned);
-            }
             return cached != null ? (T) cached.get() : loader.call();
+        } catch (Exception e) {
+            throw new ValueRetrievalException(key, loader, e);
+        }
+    }
+
+    private <T> @Nullable T getOrFill(Object key, Callable<T> loader) {
+        Object valueKey = obtainValueKey(key);
+        AtomicBoolean loadedNull = new AtomicBoolean();
+        try {
+            return provider.load(values, valueKey, () -> {
+                NESTED_LOADS.set(new HashMap<>());
+                try {
+                    T value = loader.call();
+                    loadedNull.set(value == null);
+                    return value;
+                } finally {
+                    NESTED_LOADS.remove();
+                }
+            });
+        } catch (IllegalArgumentException | ValueRetrievalException e) {
+            // A cache that stores no nulls throws. The application cannot avoid that with unless, which Spring does not
+            // support with sync = true, so it receives the null uncached.
+            if (loadedNull.get()) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    /** Loads a value for another loader. The result is reused only until that loader returns. */
+    @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
+    private <T> @Nullable T getNested(Object key, Callable<T> loader, Map<Object, @Nullable Object> results) {
+        try {
+            Object versionAndKey = List.of(obtainVersion(key), key);
+            if (!results.containsKey(versionAndKey)) {
+                results.put(versionAndKey, loader.call());
+            }
+            return (T) results.get(versionAndKey);
         } catch (Exception e) {
             throw new ValueRetrievalException(key, loader, e);
         }
@@ -142,70 +197,45 @@ final class VersionedCache implements Cache {
             return loader.get();
         }
         AtomicReference<@Nullable CompletableFuture<T>> started = new AtomicReference<>();
-        return values.retrieve(versioned(key), () -> {
-                    CompletableFuture<T> loading = loader.get();
-                    started.set(loading);
-                    return loading;
-                })
-                .exceptionallyCompose(failure -> {
-                    CompletableFuture<T> loaded = started.get();
-                    boolean loadedNull =
-                            loaded != null && loaded.state() == Future.State.SUCCESS && loaded.resultNow() == null;
-                    return loadedNull ? Objects.requireNonNull(loaded) : CompletableFuture.failedFuture(failure);
-                });
+        CompletableFuture<T> stored = values.retrieve(obtainValueKey(key), () -> {
+            CompletableFuture<T> loading = loader.get();
+            started.set(loading);
+            return loading;
+        });
+        // As in getOrFill, the caller receives a null that the cache has refused to store.
+        return stored.exceptionallyCompose(failure -> {
+            CompletableFuture<T> loaded = started.get();
+            return loaded != null && hasReturnedNull(loaded) ? loaded : CompletableFuture.failedFuture(failure);
+        });
     }
 
-    /**
-     * Returns a null that the cache rejects, because a method with {@code sync = true} cannot use {@code unless}.
-     */
-    private <T> @Nullable T load(Object versioned, Callable<T> loader) {
-        AtomicBoolean loadedNull = new AtomicBoolean();
-        try {
-            return provider.load(values, versioned, () -> {
-                NESTED_LOADS.set(new HashMap<>());
-                try {
-                    T value = loader.call();
-                    loadedNull.set(value == null);
-                    return value;
-                } finally {
-                    NESTED_LOADS.remove();
-                }
-            });
-        } catch (IllegalArgumentException | ValueRetrievalException e) {
-            if (loadedNull.get()) {
-                return null;
-            }
-            throw e;
-        }
+    private static boolean hasReturnedNull(CompletableFuture<?> load) {
+        return load.state() == Future.State.SUCCESS && load.resultNow() == null;
     }
 
-    /** Returns the key under which the value is stored, or null if there is none or this thread must not read it. */
-    private @Nullable Object readableKey(Object key) {
+    /** Returns the key of the stored value, or null if the key has no version or this thread must not read it. */
+    private @Nullable Object findValueKey(Object key) {
         if (invalidations.isInDistributedTransaction() || NESTED_LOADS.get() != null) {
             return null;
         }
-        StringBuilder all = new StringBuilder();
-        for (String text : texts(key)) {
+        StringBuilder combined = new StringBuilder();
+        for (String text : textsOf(key)) {
             String version = versions.find(text);
             if (version == null) {
                 return null;
             }
-            all.append(version);
+            combined.append(version);
         }
-        return provider.valueKey(all.toString(), key);
+        return provider.valueKey(combined.toString(), key);
     }
 
-    /** A transaction may read its own changes, or a snapshot that is older than the version. */
-    private boolean mayFill() {
-        return TransactionContext.current() == null && !TransactionSynchronizationManager.isActualTransactionActive();
+    /** Returns the key under which the value is stored, after creating its version if there is none. */
+    private Object obtainValueKey(Object key) {
+        return provider.valueKey(obtainVersion(key), key);
     }
 
-    private Object versioned(Object key) {
-        return provider.valueKey(versionOf(key), key);
-    }
-
-    private String versionOf(Object key) {
-        return texts(key).stream().map(versions::obtain).collect(Collectors.joining());
+    private String obtainVersion(Object key) {
+        return textsOf(key).stream().map(versions::obtain).collect(Collectors.joining());
     }
 
     @Override
@@ -221,42 +251,47 @@ final class VersionedCache implements Cache {
 
     @Override
     public void evict(Object key) {
-        texts(key).forEach(this::invalidateAtCommit);
+        textsOf(key).forEach(this::removeVersion);
     }
 
     @Override
     public void clear() {
         // The values become unreachable. Clearing them too would wait for loads in progress.
-        invalidateAtCommit(null);
+        removeVersion(null);
     }
 
-    private void invalidateAtCommit(@Nullable String key) {
+    /** Removes the version of a key, or all versions if it is null, at the time that the transaction requires. */
+    private void removeVersion(@Nullable String keyText) {
         if (invalidations.isInDistributedTransaction()) {
-            invalidations.record(versions, key);
+            invalidations.removeAfterOutcome(versions, keyText);
             return;
         }
-        // Another thread can load the old value again until a local transaction has committed.
+        // Until a local transaction has committed, another thread can cache the old value, so remove it again then.
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isSynchronizationActive()) {
-            Executor forTenant = invalidations.carry();
+            Executor forTenant = invalidations.captureTenant();
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {
-                    forTenant.execute(() -> versions.remove(key));
+                    forTenant.execute(() -> versions.remove(keyText));
                 }
             });
         }
-        versions.remove(key);
+        versions.remove(keyText);
     }
 
     /**
-     * Returns the texts whose versions a key depends on. Different keys may share one. The converter's text is the one
-     * by which the cache tells keys apart, and instances with an earlier SDK know only that of {@code toString}.
+     * Returns the one or two texts under which a key's versions are stored. Its value is reachable only while all of
+     * those versions exist. Keys that share a text merely invalidate each other.
+     *
+     * <p>There are two if the cache has a key converter whose text differs from {@code toString}. The converter's text
+     * decides which keys denote the same entry, but instances with an earlier SDK evict only by the other.
      */
-    private List<String> texts(Object key) {
-        Stream<String> own =
-                HAS_TEXT.get(key.getClass()) ? Stream.of(versions.provider().textOf(key)) : Stream.empty();
-        List<String> texts = Stream.concat(own, provider.convert(key).stream())
+    private List<String> textsOf(Object key) {
+        Stream<String> printed = HAS_USABLE_TO_STRING.get(key.getClass())
+                ? Stream.of(versions.provider().textOf(key))
+                : Stream.empty();
+        List<String> texts = Stream.concat(printed, provider.convert(key).stream())
                 .map(text -> text.substring(0, Math.min(text.length(), MAX_KEY_LENGTH)))
                 .distinct()
                 .toList();

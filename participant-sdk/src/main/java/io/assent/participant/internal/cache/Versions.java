@@ -2,7 +2,6 @@ package io.assent.participant.internal.cache;
 
 import io.assent.participant.Deadline;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
@@ -11,7 +10,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
-/** The companion of a {@link VersionedCache}, which holds a random version for the text of each key. */
+/**
+ * The cache {@code <name>-versions} of a {@link VersionedCache}. It maps the text of each key to a random version.
+ *
+ * <p>If the provider does not know the cache's {@linkplain CacheProvider#location location}, the application's code may
+ * delay or drop operations. This class then verifies them, where necessary with a <em>probe</em>: a temporary entry
+ * under a random key.
+ */
 record Versions(Cache cache, CacheProvider provider) {
 
     private static final Duration EVICTION_TIMEOUT = Duration.ofSeconds(2);
@@ -24,11 +29,13 @@ record Versions(Cache cache, CacheProvider provider) {
         this(cache, CacheProvider.of(cache));
     }
 
+    /** Returns the version of a key, or null if it has none. */
     @Nullable
     String find(String text) {
         return cache.get(text, String.class);
     }
 
+    /** Returns the version of a key, after creating one if it has none. */
     String obtain(String text) {
         String version = find(text);
         if (version != null) {
@@ -40,20 +47,37 @@ record Versions(Cache cache, CacheProvider provider) {
     }
 
     /**
-     * Removes one version, or all if the text is null. The result is verified, because Spring's default methods make a
-     * decorator evict asynchronously and discard errors.
+     * Removes one version, or all if the text is null, and returns only when that has taken effect. A decorator that
+     * inherits Spring's default methods may evict asynchronously and discard errors, so its result is verified.
      */
     void remove(@Nullable String text) {
-        Runnable removal = text == null ? () -> provider.clear(cache) : () -> cache.evictIfPresent(text);
         if (provider.location().isPresent()) {
-            removal.run();
-            return;
+            removeUnverified(text);
+        } else if (text != null) {
+            String version = find(text);
+            removeUnverified(text);
+            if (version != null) {
+                awaitRemoval(text, version);
+            }
+        } else {
+            String probe = newProbe();
+            String version = obtain(probe);
+            removeUnverified(null);
+            awaitRemoval(probe, version);
         }
-        String witness = Objects.requireNonNullElseGet(text, Versions::newProbe);
-        String before = text == null ? obtain(witness) : find(witness);
-        removal.run();
+    }
+
+    private void removeUnverified(@Nullable String text) {
+        if (text == null) {
+            provider.clear(cache);
+        } else {
+            cache.evictIfPresent(text);
+        }
+    }
+
+    private void awaitRemoval(String text, String version) {
         Deadline until = Deadline.in(EVICTION_TIMEOUT);
-        while (before != null && before.equals(find(witness))) {
+        while (version.equals(find(text))) {
             if (until.isOver()) {
                 throw new IllegalStateException("The cache \"" + cache.getName()
                         + "\" still has an entry that was evicted. Check its server, and that its decorators delegate"
@@ -78,30 +102,35 @@ record Versions(Cache cache, CacheProvider provider) {
         return retained;
     }
 
-    /**
-     * Returns whether another thread reaches the same entries as this one.
-     *
-     * @param onOtherThread tests the instance that the other thread obtains
-     */
-    boolean isSharedWith(Predicate<Predicate<Versions>> onOtherThread) {
+    /** Another thread, which looks the cache up by its name and may get other entries, such as another tenant's. */
+    @FunctionalInterface
+    interface OtherThread {
+
+        /** Runs the test on that thread, with the versions that it gets, and returns the result. */
+        boolean passes(Predicate<Versions> test);
+    }
+
+    /** Returns whether another thread reaches the same entries as this one. */
+    boolean isSharedWith(OtherThread thread) {
         Optional<Object> location = provider.location();
         if (location.isPresent()) {
-            return onOtherThread.test(other -> location.equals(other.provider.location()));
+            return thread.passes(other -> location.equals(other.provider.location()));
         }
-        boolean retains = false;
+        boolean storesEntries = false;
         for (int attempt = 0; attempt < PROBE_ATTEMPTS; attempt++) {
             String probe = newProbe();
             String version = obtain(probe);
             try {
-                if (onOtherThread.test(other -> version.equals(other.find(probe)))) {
+                if (thread.passes(other -> version.equals(other.find(probe)))) {
                     return true;
                 }
-                retains |= version.equals(find(probe));
+                storesEntries |= version.equals(find(probe));
             } finally {
                 cache.evictIfPresent(probe);
             }
         }
-        return !retains; // A cache that stores nothing cannot become stale.
+        // The other thread has seen no probe. That is harmless only if the cache stores nothing, and so is never stale.
+        return !storesEntries;
     }
 
     private static String newProbe() {
