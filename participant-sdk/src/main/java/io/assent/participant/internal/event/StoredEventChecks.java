@@ -2,7 +2,7 @@ package io.assent.participant.internal.event;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.value.DeepComparison;
-import io.assent.participant.internal.value.LostProperties;
+import io.assent.participant.internal.value.RenamedProperties;
 import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
@@ -46,7 +46,7 @@ public final class StoredEventChecks implements MethodInterceptor {
                     && result != null
                     && invocation.getArguments()[0] instanceof String stored
                     && stored.startsWith("{")) {
-                LostProperties.requireNoRename(
+                RenamedProperties.requireNone(
                         JsonMapper.shared().readTree(stored),
                         JsonMapper.shared()
                                 .readTree(serializer.serialize(result).toString()));

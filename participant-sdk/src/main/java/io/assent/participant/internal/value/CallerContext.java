@@ -19,10 +19,12 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Stores the values of the {@link ActionContext} beans with an action or a saga step, and restores them.
+ * Captures the thread-bound values of the application's {@link ActionContext} beans, such as the tenant, and restores them
+ * for work that runs later or on another thread.
  *
- * <p>If there are any, they precede the argument as a line that consists of "@" and a JSON object. An earlier SDK
- * cannot parse that, and so leaves the action to an instance that can.
+ * <p>An action or a saga step stores them with its argument. If there are any, they precede the argument as a line that
+ * consists of "@" and a JSON object, whose properties are the names of the beans. An earlier SDK cannot parse that, and so
+ * leaves the action to an instance that can.
  */
 public record CallerContext(ListableBeanFactory beans) {
 
@@ -76,6 +78,7 @@ public record CallerContext(ListableBeanFactory beans) {
         }
     }
 
+    /** Nests the call in the {@code runWith} of each remaining bean. */
     private void bind(Iterator<Map.Entry<String, JsonNode>> values, Runnable call) {
         if (!values.hasNext()) {
             call.run();
@@ -105,7 +108,10 @@ public record CallerContext(ListableBeanFactory beans) {
         };
     }
 
-    /** A context may throw on a thread without its value, such as a scheduler's, where the task would lack it too. */
+    /**
+     * Captures the values, and leaves out that of a bean that throws. A bean may do so on a thread without its value, such
+     * as a scheduler's, and a task that ran on this thread would lack the value too.
+     */
     private String captureIfAvailable() {
         return prependTo("", context -> {
             try {
@@ -118,7 +124,8 @@ public record CallerContext(ListableBeanFactory beans) {
     }
 
     /**
-     * Runs a call as an action of this thread would be confirmed: on another thread that has only the captured values.
+     * Runs a call on another thread that has only the captured values, and waits for it. That shows whether the call would
+     * also work later, when the SDK confirms an action that this thread has stored.
      *
      * @throws java.util.concurrent.CompletionException if the call fails
      */

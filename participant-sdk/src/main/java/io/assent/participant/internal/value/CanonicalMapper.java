@@ -24,34 +24,40 @@ import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.std.StdSerializer;
 
 /**
- * Writes equal values as equal text, for hashing. It sorts sets, and omits computed properties, which may depend on the
- * time, and null properties, which another release may lack.
+ * The mappers that write equal values as equal text, which {@link ValueHashes} then hashes. They sort sets. They omit
+ * computed properties, which may depend on the time, and null properties, which another release may lack. Nothing reads
+ * their JSON back.
  */
 final class CanonicalMapper {
 
     private static final AnnotationIntrospector DECLARED_FORMATS =
             FallbackMapper.INSTANCE.serializationConfig().getAnnotationIntrospector();
 
-    private static final AnnotationIntrospector EXACT_TIMES = AnnotationIntrospector.pair(
+    private static final AnnotationIntrospector WITHOUT_PATTERNS = AnnotationIntrospector.pair(
             ExactTimeMapper.INSTANCE.serializationConfig().getAnnotationIntrospector(), DECLARED_FORMATS);
 
     /** Writes times in their declared format, as release 0.0.9 did. */
-    static final JsonMapper INSTANCE = create(DECLARED_FORMATS, new OnlyFields());
+    static final JsonMapper FORMATTED_TIMES = create(DECLARED_FORMATS, new OnlyFields());
 
     /** Writes times in full. */
-    static final JsonMapper EXACT = create(EXACT_TIMES, new OnlyFields());
+    static final JsonMapper EXACT_TIMES = create(WITHOUT_PATTERNS, new OnlyFields());
 
     /** Writes times in full, and only the properties that JSON can set. */
-    static final JsonMapper SETTABLE = create(EXACT_TIMES, new OnlySettable());
+    static final JsonMapper SETTABLE_PROPERTIES = create(WITHOUT_PATTERNS, new OnlySettable());
 
     /**
      * Writes each element of a set without regard to the object IDs that are already assigned, as release 0.0.9 did. If the
      * elements refer back to their owner, that repeats the whole value for each.
      */
-    static final ObjectWriter SEPARATE_ELEMENTS = INSTANCE.writer().withAttribute(Attribute.SEPARATE_ELEMENTS, true);
+    static final ObjectWriter SEPARATE_ELEMENTS =
+            FORMATTED_TIMES.writer().withAttribute(Attribute.SEPARATE_ELEMENTS, true);
 
     private enum Attribute {
+
+        /** Set by the writer of the same name. */
         SEPARATE_ELEMENTS,
+
+        /** Set while the element of a set is written. */
         INSIDE_SET
     }
 
@@ -68,6 +74,7 @@ final class CanonicalMapper {
                 .build();
     }
 
+    /** Omits the properties that have no field, no setter and no constructor parameter. */
     private static final class OnlySettable extends ValueSerializerModifier {
 
         @Override
@@ -84,7 +91,10 @@ final class CanonicalMapper {
         }
     }
 
-    /** If every field has a property, the other properties can only be computed. */
+    /**
+     * Omits the properties that have no field of the same name, but only if every field has a property. Otherwise such a
+     * property could be the getter of a field with another name.
+     */
     private static final class OnlyFields extends ValueSerializerModifier {
 
         @Override
@@ -106,6 +116,7 @@ final class CanonicalMapper {
         }
     }
 
+    /** Writes a set as the sorted list of its elements' JSON texts. */
     private static final class SortedElements extends StdSerializer<Set<?>> {
 
         SortedElements() {
@@ -114,19 +125,26 @@ final class CanonicalMapper {
 
         @Override
         public void serialize(Set<?> set, JsonGenerator output, SerializationContext context) {
-            // Each element has a generator of its own, so a cycle through nested sets would never reach the depth
-            // limit.
-            boolean sortable = context.getAttribute(Attribute.INSIDE_SET) == null
+            if (isSortable(set, context)) {
+                context.writeValue(
+                        output,
+                        set.stream()
+                                .map(element -> textOf(element, context))
+                                .sorted()
+                                .toList());
+            } else {
+                context.writeValue(output, set.toArray());
+            }
+        }
+
+        /**
+         * A set within a set is sorted only if its elements are simple values. Sorting writes each element with a generator
+         * of its own, so a cycle through nested sets would never reach Jackson's depth limit, and overflow the stack.
+         */
+        private static boolean isSortable(Set<?> set, SerializationContext context) {
+            return context.getAttribute(Attribute.INSIDE_SET) == null
                     || set.stream()
                             .allMatch(element -> element == null || BeanUtils.isSimpleValueType(element.getClass()));
-            context.writeValue(
-                    output,
-                    sortable
-                            ? set.stream()
-                                    .map(element -> textOf(element, context))
-                                    .sorted()
-                                    .toList()
-                            : set.toArray());
         }
 
         private static String textOf(@Nullable Object element, SerializationContext context) {

@@ -1,13 +1,6 @@
 package io.assent.participant.internal.value;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonProperty;
-import java.beans.PropertyDescriptor;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.sql.Timestamp;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,22 +20,23 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
-import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Compares a value with its copy from JSON, field by field and including classes. The application's {@code equals}
- * methods are not trusted, because they often ignore fields. A list, set or map may change its implementation.
+ * Compares a value with the copy that was read back from its JSON, to detect data that storing it would lose. It compares
+ * field by field, and includes the classes. The application's {@code equals} methods are not trusted, because they often
+ * ignore fields. A list, set or map may change its implementation. An instance serves one comparison.
  */
 public final class DeepComparison {
 
     /** The pairs that are equal or being compared, so that a cycle ends. */
     private final IdentityHashMap<Object, Object> assumedEqual = new IdentityHashMap<>();
 
+    /** Selects the pairs of a value and its copy that count as equal without a comparison. */
     private final BiPredicate<Object, Object> tolerated;
+
     private final Predicate<Field> ignored;
 
     /** Creates a comparison that also accepts the pairs of a value and its copy that the predicate selects. */
@@ -55,9 +49,19 @@ public final class DeepComparison {
         this.ignored = ignored;
     }
 
+    /** Creates a comparison that tolerates no difference. */
+    static DeepComparison exact() {
+        return new DeepComparison((value, copy) -> false);
+    }
+
+    /** Creates a comparison that accepts any copy, unless only one of the two is null. */
+    static DeepComparison lenient() {
+        return new DeepComparison((value, copy) -> true);
+    }
+
     /** Creates a comparison that also ignores the properties that are declared as write-only. */
     static DeepComparison withoutWriteOnly(BiPredicate<Object, Object> tolerated) {
-        return new DeepComparison(tolerated, DeepComparison::isWriteOnly);
+        return new DeepComparison(tolerated, StateFields::isWriteOnly);
     }
 
     /** Describes the first difference, without the values themselves. */
@@ -69,7 +73,11 @@ public final class DeepComparison {
         if (value == null || copy == null) {
             return changedUnless(value == copy, path);
         }
-        if (value == copy || tolerated.test(value, copy) || assumedEqual.put(value, copy) == copy) {
+        if (value == copy || tolerated.test(value, copy)) {
+            return Optional.empty();
+        }
+        boolean alreadyVisited = assumedEqual.put(value, copy) == copy;
+        if (alreadyVisited) {
             return Optional.empty();
         }
         Optional<String> difference = compareContent(path, value, copy, declared);
@@ -80,14 +88,12 @@ public final class DeepComparison {
     private Optional<String> compareContent(String path, Object value, Object copy, Class<?> declared) {
         if (value instanceof Map<?, ?> map && copy instanceof Map<?, ?> other) {
             return compareElements(path, map.keySet(), other.keySet())
-                    .or(() -> first(map.entrySet().stream()
-                            .map(entry ->
-                                    compare(path + "[]", entry.getValue(), other.get(entry.getKey()), Object.class))))
+                    .or(() -> compareMapValues(path, map, other))
                     .or(() -> compareFields(path, value, copy));
         }
         if (value instanceof Collection<?> elements
                 && copy instanceof Collection<?> others
-                && (Iterable.class.isAssignableFrom(declared) || (value instanceof Set) == (copy instanceof Set))) {
+                && canStandFor(others, elements, declared)) {
             return compareElements(path, elements, others).or(() -> compareFields(path, value, copy));
         }
         if (value instanceof Timestamp loaded && copy instanceof Date date) {
@@ -100,6 +106,16 @@ public final class DeepComparison {
         return compareSameClass(path, value, copy);
     }
 
+    private Optional<String> compareMapValues(String path, Map<?, ?> map, Map<?, ?> copy) {
+        return first(map.entrySet().stream()
+                .map(entry -> compare(path + "[]", entry.getValue(), copy.get(entry.getKey()), Object.class)));
+    }
+
+    /** A set may become a list, or the reverse, only if the declared type is a collection, and not one like Object. */
+    private static boolean canStandFor(Collection<?> copy, Collection<?> value, Class<?> declared) {
+        return Iterable.class.isAssignableFrom(declared) || (value instanceof Set) == (copy instanceof Set);
+    }
+
     private Optional<String> compareSameClass(String path, Object value, Object copy) {
         if (value instanceof Optional<?> optional) {
             return compare(path, optional.orElse(null), ((Optional<?>) copy).orElse(null), Object.class);
@@ -110,15 +126,24 @@ public final class DeepComparison {
         if (value instanceof Enum || value.getClass().isArray()) {
             return changedUnless(Objects.deepEquals(value, copy), path);
         }
-        if (value instanceof JsonNode || !isOpen(value.getClass())) {
-            // Some classes of the JDK, such as AtomicLong, have no equals method.
-            boolean byText = value instanceof JsonNode
-                    || ClassUtils.getMethod(value.getClass(), "equals", Object.class)
-                                    .getDeclaringClass()
-                            == Object.class;
-            return changedUnless(byText ? value.toString().equals(copy.toString()) : value.equals(copy), path);
+        if (value instanceof JsonNode) {
+            return compareText(path, value, copy);
         }
-        return compareFields(path, value, copy);
+        if (StateFields.isOpen(value.getClass())) {
+            return compareFields(path, value, copy);
+        }
+        // Some classes of the JDK, such as AtomicLong, have no equals method.
+        return overridesEquals(value.getClass())
+                ? changedUnless(value.equals(copy), path)
+                : compareText(path, value, copy);
+    }
+
+    private static boolean overridesEquals(Class<?> type) {
+        return ClassUtils.getMethod(type, "equals", Object.class).getDeclaringClass() != Object.class;
+    }
+
+    private static Optional<String> compareText(String path, Object value, Object copy) {
+        return changedUnless(value.toString().equals(copy.toString()), path);
     }
 
     private Optional<String> compareElements(String path, Collection<?> elements, Collection<?> copies) {
@@ -135,7 +160,10 @@ public final class DeepComparison {
         }));
     }
 
-    /** The copy of a set keeps its order, unless a class such as HashSet is declared. */
+    /**
+     * Finds the copy of a set's element, whose position can differ if a class such as HashSet is declared. Without a match,
+     * it returns the first position, so that the caller reports a difference.
+     */
     private int indexOfCopy(@Nullable Object element, List<@Nullable Object> copies) {
         int equal = copies.indexOf(element);
         return equal >= 0
@@ -157,55 +185,13 @@ public final class DeepComparison {
     }
 
     private Optional<String> compareFields(String path, Object value, Object copy) {
-        return first(stateOf(copy.getClass()).stream()
+        return first(StateFields.of(copy.getClass()).stream()
                 .filter(field -> field.getDeclaringClass().isInstance(value) && !ignored.test(field))
                 .map(field -> compare(
                         path + "." + field.getName(),
                         ReflectionUtils.getField(field, value),
                         ReflectionUtils.getField(field, copy),
                         field.getType())));
-    }
-
-    /** Returns the fields that hold a value of this class, made accessible. */
-    static List<Field> stateOf(Class<?> type) {
-        List<Field> fields = new ArrayList<>();
-        ReflectionUtils.doWithFields(type, fields::add, field -> isState(field, type));
-        fields.forEach(ReflectionUtils::makeAccessible);
-        return fields;
-    }
-
-    private static boolean isWriteOnly(Field field) {
-        PropertyDescriptor property = BeanUtils.getPropertyDescriptor(field.getDeclaringClass(), field.getName());
-        return isWriteOnlyMember(field)
-                || (property != null
-                        && (isWriteOnlyMember(property.getReadMethod())
-                                || isWriteOnlyMember(property.getWriteMethod())));
-    }
-
-    private static boolean isWriteOnlyMember(@Nullable AnnotatedElement member) {
-        JsonProperty declared = member == null ? null : AnnotationUtils.findAnnotation(member, JsonProperty.class);
-        return declared != null && declared.access() == JsonProperty.Access.WRITE_ONLY;
-    }
-
-    private static boolean isState(Field field, Class<?> type) {
-        if (!isOpen(field.getDeclaringClass())
-                || field.isSynthetic()
-                || Modifier.isStatic(field.getModifiers())
-                || Modifier.isTransient(field.getModifiers())) {
-            return false;
-        }
-        JsonIgnoreProperties ignored = AnnotationUtils.findAnnotation(type, JsonIgnoreProperties.class);
-        PropertyDescriptor property = BeanUtils.getPropertyDescriptor(type, field.getName());
-        Method getter = property == null ? null : property.getReadMethod();
-        return !field.isAnnotationPresent(JsonIgnore.class)
-                && (getter == null || AnnotationUtils.findAnnotation(getter, JsonIgnore.class) == null)
-                && (ignored == null || !List.of(ignored.value()).contains(field.getName()));
-    }
-
-    /** The JDK's classes count as closed even if the JVM opens them, because their fields hold caches. */
-    static boolean isOpen(Class<?> type) {
-        return !type.getName().startsWith("java.")
-                && type.getModule().isOpen(type.getPackageName(), DeepComparison.class.getModule());
     }
 
     private static Optional<String> first(Stream<Optional<String>> differences) {

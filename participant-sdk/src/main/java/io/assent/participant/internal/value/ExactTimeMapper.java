@@ -19,7 +19,7 @@ final class ExactTimeMapper {
 
     private ExactTimeMapper() {}
 
-    private static final class NoPatterns extends LostProperties.Introspector {
+    private static final class NoPatterns extends StoredValueIntrospector {
 
         @Override
         public JsonFormat.@Nullable Value findFormat(MapperConfig<?> config, Annotated element) {

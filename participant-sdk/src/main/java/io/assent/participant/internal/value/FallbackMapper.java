@@ -24,7 +24,7 @@ final class FallbackMapper {
 
     /** Stores the simple name of the implementation, which Jackson looks up among the permitted ones. */
     @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "@type")
-    private static final class SealedInterfaces extends LostProperties.Introspector {
+    private static final class SealedInterfaces extends StoredValueIntrospector {
 
         @Override
         public JsonTypeInfo.@Nullable Value findPolymorphicTypeInfo(MapperConfig<?> config, Annotated element) {

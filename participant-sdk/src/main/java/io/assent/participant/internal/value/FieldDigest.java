@@ -18,8 +18,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Hashes what a {@link DeepComparison} compares, for a value that was read from JSON. It visits each object once. Stored
- * hashes depend on its rules.
+ * Hashes the {@link StateFields} of a value that was read from JSON, and so what a {@link DeepComparison} would compare.
+ * That is the second hash of a {@linkplain ValueHashes#fingerprint fingerprint}. It visits each object once.
+ *
+ * <p>The hashes are stored. If these rules changed, a retry could fail to match the record of an earlier release.
  */
 final class FieldDigest {
 
@@ -31,6 +33,8 @@ final class FieldDigest {
     private final IdentityHashMap<Object, String> digests = new IdentityHashMap<>();
 
     private int depth;
+
+    /** Whether a visited object has an instance field that is not hashed, such as a transient or an ignored one. */
     private boolean skippedField;
 
     private FieldDigest(JsonMapper json) {
@@ -41,7 +45,7 @@ final class FieldDigest {
         FieldDigest fields = new FieldDigest(json);
         String digest = fields.digest(value);
         // An ignored field can hold the data of other properties, as the map of a @JsonAnyGetter does.
-        return fields.skippedField ? digest + CanonicalMapper.SETTABLE.writeValueAsString(value) : digest;
+        return fields.skippedField ? digest + CanonicalMapper.SETTABLE_PROPERTIES.writeValueAsString(value) : digest;
     }
 
     private String digest(@Nullable Object value) {
@@ -79,7 +83,7 @@ final class FieldDigest {
     }
 
     private static boolean hasFields(Object value) {
-        return !(value instanceof JsonNode) && !value.getClass().isArray() && DeepComparison.isOpen(value.getClass());
+        return !(value instanceof JsonNode) && !value.getClass().isArray() && StateFields.isOpen(value.getClass());
     }
 
     private List<String> digestsOf(Collection<?> elements) {
@@ -89,13 +93,8 @@ final class FieldDigest {
     /** Leaves out the fields that are null, zero or false, because another release may lack them. */
     private List<String> fieldsOf(Object value) {
         List<String> fields = new ArrayList<>();
-        List<Field> state = DeepComparison.stateOf(value.getClass());
-        ReflectionUtils.doWithFields(
-                value.getClass(),
-                field -> skippedField = true,
-                field -> !Modifier.isStatic(field.getModifiers())
-                        && DeepComparison.isOpen(field.getDeclaringClass())
-                        && !state.contains(field));
+        List<Field> state = StateFields.of(value.getClass());
+        noteSkippedFields(value.getClass(), state);
         for (Field field : state) {
             Object content = ReflectionUtils.getField(field, value);
             boolean unset = content == null || (field.getType().isPrimitive() && DEFAULTS.contains(content.toString()));
@@ -104,6 +103,15 @@ final class FieldDigest {
             }
         }
         return sorted(fields);
+    }
+
+    private void noteSkippedFields(Class<?> type, List<Field> hashed) {
+        ReflectionUtils.doWithFields(
+                type,
+                field -> skippedField = true,
+                field -> !Modifier.isStatic(field.getModifiers())
+                        && StateFields.isOpen(field.getDeclaringClass())
+                        && !hashed.contains(field));
     }
 
     private static List<String> sorted(List<String> parts) {

@@ -22,14 +22,22 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
 /**
- * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared type.
+ * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared
+ * type.
  *
+ * <p>A compensation or an action may read its value days later, when a loss can no longer be corrected. Each write
+ * therefore reads its text back at once, and compares that copy with the value in a {@link DeepComparison}. Before it
+ * rejects a value, the codec tries mappers for special cases: {@link ExactTimeMapper}, {@link ReadOnlyMappers} and {@link
+ * FallbackMapper}.
+ *
+ * @param json the ordinary mapper, from {@link #newMapper}
  * @param description names the value in error messages
  */
 public record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     static final int MAX_LENGTH = 65_536;
 
+    /** In the error of {@link #read}, precedes the details that {@link #redact} removes. */
     private static final String BEFORE_PROBLEM = " of this release: ";
 
     /**
@@ -37,7 +45,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
      */
     public static JsonMapper newMapper() {
         return JsonMapper.builder()
-                .annotationIntrospector(new LostProperties.Introspector())
+                .annotationIntrospector(new StoredValueIntrospector())
                 .addModule(new SimpleModule().addAbstractTypeMapping(Set.class, LinkedHashSet.class))
                 .addModule(new Jackson2Serializers())
                 .findAndAddModules()
@@ -59,19 +67,19 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
      * @throws IllegalArgumentException if the value cannot be stored
      */
     public String write(@Nullable Object value) {
-        return write(value, () -> new DeepComparison((one, other) -> false));
+        return write(value, DeepComparison::exact);
     }
 
-    /** Returns as much of the value as JSON can hold. This is for values that the application has not chosen. */
+    /** Returns as much of the value as JSON can hold. This is for generated values, such as timestamps. */
     public String writeApproximately(@Nullable Object value) {
         try {
             return write(value);
         } catch (IllegalArgumentException e) {
-            return write(value, () -> new DeepComparison((one, other) -> true));
+            return write(value, DeepComparison::lenient);
         }
     }
 
-    /** Tries the ordinary form, and then those that the ordinary mapper can read as well. */
+    /** Writes with the ordinary mapper, and if that loses data, with others whose text the ordinary one can read. */
     private String write(@Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
             return writeWith(json, value, comparison);
@@ -95,30 +103,40 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
                         + " characters as JSON, but the limit is " + MAX_LENGTH
                         + ". Store the data elsewhere and pass its key.");
             }
-            LostProperties properties = new LostProperties();
-            Object copy = json.readerFor(type).withHandler(properties).readValue(text);
-            // This comes first, because it lets the copy's getters initialize the same lazy fields as the value's.
-            List<String> lost = findLost(properties, text, copy);
-            Optional<String> difference = comparison.get().findDifference(value, copy, type.getRawClass());
-            if (difference.isPresent() || !lost.isEmpty()) {
-                throw new IllegalArgumentException(description + " loses data in JSON: "
-                        + difference.orElse("the properties " + lost + " would not be read back")
-                        + ". Store only an ID, or a record whose components have exact types and no @JsonFormat or"
-                        + " custom serializer. Annotate a type that has subclasses with @JsonTypeInfo.");
-            }
+            requireFaithfulCopy(value, text, comparison);
             return text;
         } catch (JacksonException e) {
             if (needsFallback(e)) {
-                String text = fallback().write(value, comparison);
-                Object unused =
-                        read(text); // A reader tries the ordinary mapper first, which must not fail in another way.
-                return text;
+                return writeWithFallback(value, comparison);
             }
             throw new IllegalArgumentException(
                     description + " cannot be written as JSON and read back as " + type.toCanonical() + ": "
                             + e.getOriginalMessage() + ". Use a record of plain values.",
                     e);
         }
+    }
+
+    /** Reads the text back with the ordinary mapper, and throws unless the result equals the value. */
+    private void requireFaithfulCopy(@Nullable Object value, String text, Supplier<DeepComparison> comparison) {
+        LostProperties properties = new LostProperties();
+        Object copy = json.readerFor(type).withHandler(properties).readValue(text);
+        // This calls the copy's getters, so it must precede the comparison. Writing the value has called its getters,
+        // which may have initialized lazy fields.
+        List<String> lost = findLost(properties, text, copy);
+        Optional<String> difference = comparison.get().findDifference(value, copy, type.getRawClass());
+        if (difference.isPresent() || !lost.isEmpty()) {
+            throw new IllegalArgumentException(description + " loses data in JSON: "
+                    + difference.orElse("the properties " + lost + " would not be read back")
+                    + ". Store only an ID, or a record whose components have exact types and no @JsonFormat or"
+                    + " custom serializer. Annotate a type that has subclasses with @JsonTypeInfo.");
+        }
+    }
+
+    private String writeWithFallback(@Nullable Object value, Supplier<DeepComparison> comparison) {
+        String text = fallback().write(value, comparison);
+        // A later read tries the ordinary mapper first. This checks that it will get as far as the fallback.
+        Object unused = read(text);
+        return text;
     }
 
     /**
@@ -184,6 +202,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         }
     }
 
+    /** Returns whether Jackson has rejected the type itself, and the fallback has not been tried yet. */
     private boolean needsFallback(JacksonException failure) {
         return failure instanceof InvalidDefinitionException && json != FallbackMapper.INSTANCE;
     }
@@ -195,7 +214,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     /** Returns whether two stored texts, possibly of different releases, stand for the same value. */
     public boolean isSame(String one, String other) {
         return one.equals(other)
-                || new DeepComparison((left, right) -> false)
+                || DeepComparison.exact()
                         .findDifference(read(one), read(other), type.getRawClass())
                         .isEmpty();
     }

@@ -41,7 +41,7 @@ final class ReadOnceMapper {
 
     private ReadOnceMapper() {}
 
-    /** Returns whether the value's JSON has such a part. */
+    /** Returns whether writing the value would reach a part that may be readable only once. */
     static boolean findsPartOf(@Nullable Object value) {
         AtomicBoolean found = new AtomicBoolean();
         try {

@@ -17,17 +17,19 @@ import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 
 /**
- * Handles {@code READ_ONLY} properties that are derived from others. The ordinary mapper reads such a property back,
- * because it may be a generated ID, and fails if the property has a form that cannot be read.
+ * The mappers that {@link JsonCodec} tries for a value with a {@code READ_ONLY} property that is derived from others. The
+ * codec's own mapper reads every such property back, because it may be a generated ID. That fails if the property has a
+ * form that cannot be read, and these mappers then leave it to the value's class to derive it again.
  */
 final class ReadOnlyMappers {
 
-    /** Leaves these properties out. The value is stored that way only if its copy has derived them again. */
+    /** Leaves out {@code READ_ONLY} properties. The codec stores that text only if the copy has derived them again. */
     static final JsonMapper OMITTING_WRITER = ExactTimeMapper.INSTANCE
             .rebuild()
             .addModule(new SimpleModule("without-read-only").setSerializerModifier(new Omission()))
             .build();
 
+    /** Skips {@code READ_ONLY} properties when it reads, as Jackson does by default. */
     private static final JsonMapper SKIPPING_READER = JsonCodec.newMapper()
             .rebuild()
             .annotationIntrospector(new DeclaredAccess())
@@ -64,7 +66,8 @@ final class ReadOnlyMappers {
         }
     }
 
-    private static final class DeclaredAccess extends LostProperties.Introspector {
+    /** Restores Jackson's own treatment of {@code READ_ONLY}. */
+    private static final class DeclaredAccess extends StoredValueIntrospector {
 
         private final JacksonAnnotationIntrospector annotations = new JacksonAnnotationIntrospector();
 

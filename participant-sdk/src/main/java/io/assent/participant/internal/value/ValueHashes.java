@@ -11,10 +11,15 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectWriter;
 
 /**
- * Computes the hashes by which a step recognizes an argument that it does not store.
+ * Computes the hashes by which a saga step recognizes a retry with the same argument, without storing that argument.
  *
- * <p>A step compares the {@linkplain #fingerprint fingerprint}. The {@linkplain #digest digest} is for release 0.0.9, and
- * for the records that it has written.
+ * <p>Instances of different releases share the records, so there are three kinds:
+ *
+ * <ul>
+ *   <li>This release stores and compares the {@link #fingerprint}.
+ *   <li>It also stores the {@link #digest}, which release 0.0.9 compares.
+ *   <li>It compares the {@link #earlierDigest} if an earlier release has written the record, without a fingerprint.
+ * </ul>
  *
  * @param salt empty for the digest that releases up to 0.0.8 stored
  */
@@ -25,7 +30,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
      * first can differ in a retry if a getter depends on the time, and the second if a deployment has renamed a field.
      */
     public List<String> fingerprint(@Nullable Object value) {
-        String json = hash(canonicalText(value, CanonicalMapper.EXACT.writer()));
+        String json = hash(canonicalText(value, CanonicalMapper.EXACT_TIMES.writer()));
         return fieldsOf(value).map(fields -> List.of(json, hash(fields))).orElse(List.of(json));
     }
 
@@ -42,12 +47,15 @@ public record ValueHashes(JsonCodec codec, String salt) {
         return !Collections.disjoint(fingerprint, fingerprint(value));
     }
 
-    /** Returns a hash of the value's canonical JSON, which is the same for all values that have none. */
+    /** Returns a hash of the value's canonical JSON. All values that cannot be written as JSON have the same hash. */
     public String digest(@Nullable Object value) {
-        return hash(canonicalText(value, CanonicalMapper.INSTANCE.writer()));
+        return hash(canonicalText(value, CanonicalMapper.FORMATTED_TIMES.writer()));
     }
 
-    /** Returns the digest of a record without a fingerprint. With a salt, it differs only if objects have JSON IDs. */
+    /**
+     * Returns the digest as an earlier release computed it. With a salt, that equals {@link #digest} unless the value's
+     * objects have JSON IDs.
+     */
     public String earlierDigest(@Nullable Object value) {
         return hash(
                 salt.isEmpty()
@@ -56,17 +64,18 @@ public record ValueHashes(JsonCodec codec, String salt) {
     }
 
     /**
-     * Returns the JSON for the declared type, which names a subtype, and then that for the actual class, which has the
-     * subtype's properties. Usually, both are the same. Stored hashes depend on that repetition.
+     * Returns two JSON texts in a row. That for the declared type names a subtype, and that for the actual class has the
+     * subtype's properties. Usually both are the same, and the stored hashes depend on that repetition.
      */
     private String canonicalText(@Nullable Object value, ObjectWriter writer) {
+        String asDeclared = textOf(value, writer.forType(codec.type()));
+        String asActual = isExactlyOfDeclaredType(value) ? asDeclared : textOf(value, writer);
+        return asDeclared + asActual;
+    }
+
+    private boolean isExactlyOfDeclaredType(@Nullable Object value) {
         JavaType type = codec.type();
-        String declared = textOf(value, writer.forType(type));
-        boolean same = value != null
-                && type.hasRawClass(value.getClass())
-                && !type.hasGenericTypes()
-                && !type.hasContentType();
-        return declared + (same ? declared : textOf(value, writer));
+        return value != null && type.hasRawClass(value.getClass()) && !type.hasGenericTypes() && !type.hasContentType();
     }
 
     private String textOf(@Nullable Object value, ObjectWriter writer) {
