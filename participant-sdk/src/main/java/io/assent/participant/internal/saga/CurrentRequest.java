@@ -37,12 +37,20 @@ final class CurrentRequest {
         return MVC ? Mvc.header(name) : null;
     }
 
-    /** Returns a test of whether the invocation, which is about to proceed, has responded with an error, given its result. */
+    /**
+     * Returns a test of whether an invocation has responded with an error. Call this before the invocation proceeds, and
+     * pass its result to the test. The error can be in that result, in {@code @ResponseStatus} if the result has no status,
+     * or in a status that the method has set on the servlet response.
+     */
     static Predicate<@Nullable Object> watchForError(MethodInvocation invocation) {
-        boolean failedBefore = MVC && Mvc.hasErrorStatus();
+        boolean hadErrorStatus = responseHasErrorStatus();
         return result -> isError(result)
                 || (statusOf(result) == null && declaresError(invocation))
-                || (!failedBefore && MVC && Mvc.hasErrorStatus());
+                || (!hadErrorStatus && responseHasErrorStatus());
+    }
+
+    private static boolean responseHasErrorStatus() {
+        return MVC && Mvc.hasErrorStatus();
     }
 
     /** Returns whether the result itself has an error status. */

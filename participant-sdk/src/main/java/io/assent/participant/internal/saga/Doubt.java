@@ -3,15 +3,46 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * A call whose effect may differ from the result that the application has seen.
+ * A call whose effect may differ from the result that the application has seen, such as a request that has timed out. A
+ * {@link SagaWork} collects the doubts. If one of them cancels the saga, its texts become the message of the exception.
  *
  * @param cause a clause such as "its request POST /rooms has no response"
- * @param certain whether a step is known to be affected. Otherwise the coordinator decides, because it knows who has
- *     joined the saga.
+ * @param remedy a sentence that tells the developer what to change
+ * @param certain whether the saga must be cancelled, as when a step is known to be affected. Otherwise the coordinator
+ *     decides, because it knows who has joined the saga.
+ * @param requestUrl the URL of the call if that is an HTTP request, or else the empty string
  */
-record Doubt(String cause, String remedy, boolean certain) {
+record Doubt(String cause, String remedy, boolean certain, String requestUrl) {
+
+    /**
+     * The call that a doubt is about.
+     *
+     * @param text the start of the doubt's cause, such as "its request POST /rooms"
+     * @param requestUrl the URL of an HTTP request, or else the empty string
+     */
+    record Subject(String text, String requestUrl) {
+
+        /** Leaves out the URL's query and user information, which can hold secrets. */
+        static Subject request(String method, String url) {
+            String safeUrl = url.split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
+            return new Subject("its request " + method + " " + safeUrl, safeUrl);
+        }
+
+        static Subject step(String name) {
+            return named("its step \"" + name + "\"");
+        }
+
+        static Subject nestedSaga(SagaContext saga) {
+            return named("its nested saga " + saga);
+        }
+
+        static Subject named(String text) {
+            return new Subject(text, "");
+        }
+    }
 
     /** What has happened to a call, and what the application can do about it. */
     enum Kind {
@@ -64,88 +95,39 @@ record Doubt(String cause, String remedy, boolean certain) {
             this.remedy = remedy;
         }
 
-        Doubt of(String subject, boolean certain) {
-            return of(subject, "", certain);
+        /** Returns a doubt of this kind that is not certain. */
+        Doubt about(Subject subject) {
+            return about(subject, "");
         }
 
-        Doubt of(String subject, Object detail, boolean certain) {
-            return new Doubt(subject + " " + problem.replace("%s", detail.toString()), remedy, certain);
+        /** Returns a doubt of this kind that is not certain, with the detail in place of the problem's {@code %s}. */
+        Doubt about(Subject subject, Object detail) {
+            String cause = subject.text() + " " + problem.replace("%s", detail.toString());
+            return new Doubt(cause, remedy, false, subject.requestUrl());
         }
     }
 
-    /**
-     * Explains a coordinator's refusal to keep a participant.
-     *
-     * @param link the participant's {@code compensate} URL
-     * @param candidates the calls that may have reached it
-     */
-    static Doubt ofRefusal(String link, List<Doubt> candidates) {
-        String participant = participantOf(link);
-        String host = participant.replaceFirst("^(\\w+://[^/]+).*", "$1/");
-        Doubt call = candidates.stream()
-                .filter(doubt -> doubt.cause.contains(host))
-                .findFirst()
-                .orElse(candidates.isEmpty() ? null : candidates.getFirst());
-        if (call == null) {
-            return new Doubt(
-                    "the result of the step " + participant + " has not reached it",
-                    "Its service must finish the step before it responds, and the response must reach the saga with"
-                            + " the header " + SagaCall.EFFECTS_HEADER + " and without a redirect."
-                            + " Calls of Sagas.run with equal requests must not overlap.",
-                    true);
-        }
-        return participant.equals(link.strip())
-                ? call.unverified("the participant " + participant + ", which has no receipts, may have executed it")
-                : new Doubt(call.cause + ", and the step " + participant + " may be in effect", call.remedy, true);
+    /** Returns a certain doubt with texts of its own. */
+    static Doubt certainOf(String cause, String remedy) {
+        return new Doubt(cause, remedy, true, "");
     }
 
-    /** Explains a coordinator's refusal to keep a participant in a saga with an idempotency key. */
-    static Doubt ofKeyed(String link, List<Doubt> candidates) {
-        String participant = participantOf(link);
-        if (participant.equals(link.strip())) {
-            return new Doubt(
-                    "it has an idempotency key, and the participant " + participant + " has no receipts",
-                    "A repeated call could run that participant twice. Remove the key, or make the work a step of"
-                            + " Assent's SDK or clients.",
-                    true);
-        }
-        return candidates.isEmpty()
-                ? new Doubt(
-                        "this execution has not received the result of the step " + participant,
-                        "If an earlier call with the idempotency key has run that step, repeat the call, which starts a"
-                                + " new saga. Otherwise, the step must finish before its service responds, and the"
-                                + " headers Assent-* must pass in both directions.",
-                        true)
-                : ofRefusal(link, candidates);
+    static Optional<Doubt> firstCertain(List<Doubt> doubts) {
+        return doubts.stream().filter(Doubt::certain).findFirst();
     }
 
-    /** Explains why a saga with an idempotency key cannot close without a strict close. */
-    static Doubt ofUncheckedKey(String reason) {
-        return new Doubt(
-                "it has an idempotency key, and " + reason + " its steps",
-                "Upgrade the coordinators, and let any proxy forward the route strict-close.",
-                true);
+    Doubt asCertain() {
+        return certainIf(true);
     }
 
-    /** Explains a coordinator's refusal to keep a step beside an equal one of a successful run. */
-    static Doubt ofSurplus(String link) {
-        return new Doubt(
-                "the step " + participantOf(link) + " may have run twice, once for a Sagas.run that has not succeeded",
-                "Repeat failed work before you close the saga. If a request arrived after its repetition, raise the"
-                        + " client's timeout.",
-                true);
+    Doubt certainIf(boolean stepAffected) {
+        return new Doubt(cause, remedy, stepAffected, requestUrl);
     }
 
-    private static String participantOf(String link) {
-        return link.strip().replaceFirst("/[0-9a-f]{64}/compensate$", "");
-    }
-
-    /** Returns this doubt with the reason why no coordinator can exclude a hidden step. */
-    Doubt unverified(String reason) {
-        return new Doubt(
-                cause + ", and " + reason,
-                remedy + " Leave a host that has no steps out of assent.propagation.hosts.",
-                true);
+    /** Makes this doubt certain because no coordinator can rule out a hidden step, and adds the reason for that. */
+    Doubt asUnverifiable(String reason) {
+        return certainOf(
+                cause + ", and " + reason, remedy + " Leave a host that has no steps out of assent.propagation.hosts.");
     }
 
     SagaCancelledException toException(SagaContext saga) {

@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * One call of a saga with an idempotency key. Its work runs in the saga that {@link SagaKeyResolver} finds, in which
- * earlier executions may have run or may still be running.
+ * One call of a saga with an idempotency key. {@link SagaKeyResolver} finds the saga, and the call's work then runs in it
+ * as one <i>execution</i>. Earlier executions may have run in the same saga, or may still be running. This class passes
+ * itself to a {@link SagaScope}, in order to replace the way in which the scope starts and ends its saga.
  *
  * <p>Nothing is replayed. The work simply runs again, and each finished step returns its stored result and its receipt.
  * All executions derive the same token from the saga and close strictly, so a saga closes only if one execution has
@@ -32,11 +33,25 @@ final class KeyedSaga implements SagaLifecycle {
 
     private final LraClient client;
     private final SagaDefinition definition;
+
+    /** Null unless this call has begun an execution. */
     private SagaKeys.@Nullable Lease lease;
+
+    /** Whether the request to close or cancel the saga has had an unknown outcome, so that it may still be active. */
     private boolean mayBeActive;
 
     /** The key's saga, once it is known that another call has closed it. */
     private @Nullable SagaContext closedByAnother;
+
+    /** How a call ends if another one has closed the key's saga. The result of that call is not stored. */
+    enum IfAlreadyClosed {
+
+        /** Throws {@link SagaAlreadyClosedException}, because the caller expects a result. */
+        THROW,
+
+        /** Succeeds, because the caller expects none. */
+        RETURN_NULL
+    }
 
     KeyedSaga(SagaLifecycle sagas, SagaDefinition definition) {
         if (!(sagas instanceof LraClient own)) {
@@ -48,14 +63,9 @@ final class KeyedSaga implements SagaLifecycle {
         this.definition = definition;
     }
 
-    /**
-     * Runs the work unless the key's saga has closed.
-     *
-     * @param hasResult whether the caller expects a result. Otherwise, null stands for a saga that had already closed.
-     * @throws SagaAlreadyClosedException if another call has closed the saga, and the caller expects a result
-     */
+    /** Runs the work unless the key's saga has closed. */
     <T extends @Nullable Object, E extends Throwable> @Nullable T run(
-            SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError, boolean hasResult) throws E {
+            SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError, IfAlreadyClosed ifClosed) throws E {
         try {
             T result = SagaScope.of(definition, SagaPropagation.NESTED).run(this, work, isError);
             if (closedByAnother == null) {
@@ -65,18 +75,28 @@ final class KeyedSaga implements SagaLifecycle {
             if (closedByAnother == null || failure instanceof Error) {
                 throw failure;
             }
+            // The operation has succeeded in another call. Without a lease, the failure is only the exit from begin().
             if (lease != null) {
                 LOG.info("An execution has failed, but another has closed its saga: saga={}", closedByAnother, failure);
             }
         } finally {
-            if (lease != null) {
-                lease.end(mayBeActive);
-            }
+            endLease();
         }
-        if (hasResult) {
+        if (ifClosed == IfAlreadyClosed.THROW) {
             throw alreadyClosed();
         }
         return null;
+    }
+
+    private void endLease() {
+        if (lease == null) {
+            return;
+        }
+        if (mayBeActive) {
+            lease.expireNow();
+        } else {
+            lease.stopRenewing();
+        }
     }
 
     private SagaAlreadyClosedException alreadyClosed() {
@@ -97,7 +117,7 @@ final class KeyedSaga implements SagaLifecycle {
                     + " Give the key to the top-level saga. For independent work, use SagaContext.suspend().");
         }
         LraClient.checkStart(name, timeout, null);
-        SagaKeys keys = client.keys().get();
+        SagaKeys keys = client.keys();
         SagaKeyResolver.Resolution resolution = new SagaKeyResolver(keys, client.requests(), definition).resolve();
         SagaContext saga = resolution.row().saga();
         if (resolution.closed()) {
@@ -107,7 +127,7 @@ final class KeyedSaga implements SagaLifecycle {
         }
         client.observer().entered(saga);
         if (resolution.closed()) {
-            throw alreadyClosed();
+            throw alreadyClosed(); // Keeps the scope from running the work.
         }
         return saga;
     }
@@ -126,16 +146,24 @@ final class KeyedSaga implements SagaLifecycle {
         SagaWork work = SagaWork.of(saga);
         Map<String, String> receipts = work.receipts().asHeader();
         List<Doubt> doubts = work.doubts();
-        if (!doubts.isEmpty() && doubts.getFirst().certain()) {
-            throw client.cancelBecause(saga, doubts.getFirst());
+        Doubt certain = Doubt.firstCertain(doubts).orElse(null);
+        if (certain != null) {
+            throw client.cancelBecause(saga, certain);
         }
         return switch (client.requests().closeStrictly(saga, receipts)) {
             case LraRequests.Ended ended -> ended.status();
-            case LraRequests.HiddenStep step -> throw client.cancelBecause(saga, Doubt.ofKeyed(step.link(), doubts));
-            case LraRequests.SurplusStep step -> throw client.cancelBecause(saga, Doubt.ofSurplus(step.link()));
-            case LraRequests.Unchecked unchecked ->
-                throw client.cancelBecause(saga, Doubt.ofUncheckedKey(unchecked.reason()));
+            case LraRequests.HiddenStep step ->
+                throw client.cancelBecause(saga, step.participant().explainMissingReceiptWithKey(doubts));
+            case LraRequests.SurplusStep step ->
+                throw client.cancelBecause(saga, step.participant().explainSurplus());
+            case LraRequests.Unchecked unchecked -> throw client.cancelBecause(saga, explain(unchecked));
         };
+    }
+
+    private static Doubt explain(LraRequests.Unchecked unchecked) {
+        return Doubt.certainOf(
+                "it has an idempotency key, and " + unchecked.reason() + " its steps",
+                "Upgrade the coordinators, and let any proxy forward the route strict-close.");
     }
 
     @Override
@@ -143,11 +171,13 @@ final class KeyedSaga implements SagaLifecycle {
         end(saga, () -> client.cancel(saga, cause, text));
     }
 
+    /** Runs a request that closes or cancels the saga, and notes for {@link #run} how that has ended. */
     private void end(SagaContext saga, Runnable request) {
         try {
             request.run();
         } catch (SagaEndedException closed) {
-            // Without another execution, a participant has closed the saga early, and the later steps are missing.
+            // A cancellation has found the saga closed. That is a success only if another execution can have closed it.
+            // Otherwise a participant has closed it early, and the later steps are missing.
             if (lease != null && !lease.hasOtherExecutions()) {
                 throw closed;
             }

@@ -5,7 +5,10 @@ import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.coordinator.TextRequests;
+import io.assent.participant.internal.saga.Doubt.Subject;
+import io.assent.participant.internal.saga.KeyedSaga.IfAlreadyClosed;
 import io.assent.participant.internal.saga.LraRequests.CloseResult;
+import io.assent.participant.internal.saga.TrackedCall.Success;
 import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
@@ -26,24 +29,52 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Starts and ends sagas for the application. It closes a saga only if the application has seen the result of every step,
- * and otherwise cancels it. The package comment explains the doubts and receipts on which that decision rests. {@link
- * LraRequests} sends the requests.
- *
- * @param keys is first called when a saga has an idempotency key
+ * The SDK's {@link Sagas} bean, which starts and ends sagas for the application. It closes a saga only if the application
+ * has seen the result of every step, and otherwise cancels it. The package comment explains the doubts and receipts on
+ * which that decision rests. {@link LraRequests} sends the requests, which follow the MicroProfile LRA protocol.
  */
-public record LraClient(LraRequests requests, SagaObserver observer, RequestSessions sessions, Supplier<SagaKeys> keys)
-        implements Sagas, SagaLifecycle {
+public final class LraClient implements Sagas, SagaLifecycle {
 
+    /** The cause that operators see if a doubt has cancelled a saga. */
     private static final String HIDDEN_STEP = "hidden-step";
+
     private static final int MAX_NAME_LENGTH = 128;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
     private static final Logger LOG = LoggerFactory.getLogger(LraClient.class);
 
+    private final LraRequests requests;
+    private final SagaObserver observer;
+    private final RequestSessions sessions;
+    private final Supplier<SagaKeys> keys;
+
+    /**
+     * Creates the client of an application.
+     *
+     * @param keys is first called when a saga has an idempotency key
+     */
     public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions, Supplier<SagaKeys> keys) {
-        this(new LraRequests(requests), observer, sessions, keys);
+        this.requests = new LraRequests(requests);
+        this.observer = observer;
+        this.sessions = sessions;
+        this.keys = keys;
+    }
+
+    LraRequests requests() {
+        return requests;
+    }
+
+    SagaObserver observer() {
+        return observer;
+    }
+
+    RequestSessions sessions() {
+        return sessions;
+    }
+
+    SagaKeys keys() {
+        return keys.get();
     }
 
     /**
@@ -78,12 +109,12 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     /** Checks that the current thread may start or resume a saga. */
     static void checkStart(String name, Duration timeout, @Nullable SagaContext parent) {
         checkSettings(name, timeout);
-        if (parent == null) {
-            rejectUnpropagatedRequest(name);
-        } else {
+        if (parent != null) {
             SagaTask.requireNotAbandoned(parent);
+            return;
         }
-        if (parent == null && !SagaBinding.isSuspended()) {
+        rejectUnpropagatedRequest(name);
+        if (!SagaBinding.isSuspended()) {
             WriteWatch.report("starts its own saga");
         }
     }
@@ -93,7 +124,10 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         return this;
     }
 
-    /** Returns whether work on this thread would survive the cancellation of a saga that its caller did not send. */
+    /**
+     * Returns whether this thread serves a request whose caller has a saga, but has not sent it. The thread's work would
+     * then survive the cancellation of that saga.
+     */
     static boolean hasCallerWithUnsentSaga() {
         return !SagaBinding.isSuspended() && SagaCall.UNPROPAGATED.equals(CurrentRequest.header(SagaCall.HEADER));
     }
@@ -110,7 +144,7 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     @Override
     @SuppressWarnings("NullAway") // A call that expects a result receives that of the work, or an exception.
     public <T extends @Nullable Object> T execute(SagaDefinition definition, Supplier<T> work) {
-        return execute(definition, work, true);
+        return execute(definition, work, IfAlreadyClosed.THROW);
     }
 
     @Override
@@ -119,22 +153,23 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
             work.run();
             return true;
         };
-        execute(definition, action, false);
+        execute(definition, action, IfAlreadyClosed.RETURN_NULL);
     }
 
     private <T extends @Nullable Object> @Nullable T execute(
-            SagaDefinition definition, Supplier<T> work, boolean hasResult) {
+            SagaDefinition definition, Supplier<T> work, IfAlreadyClosed ifClosed) {
         return definition.idempotencyKey() == null
                 ? SagaScope.of(definition, SagaPropagation.NESTED)
-                        .<T, RuntimeException>run(this, work::get, result -> false)
-                : new KeyedSaga(this, definition).<T, RuntimeException>run(work::get, result -> false, hasResult);
+                        .<T, RuntimeException>run(this, work::get, SagaScope.failsOnlyByThrowing())
+                : new KeyedSaga(this, definition)
+                        .<T, RuntimeException>run(work::get, SagaScope.failsOnlyByThrowing(), ifClosed);
     }
 
     @Override
     public <T extends @Nullable Object> T attempt(Supplier<T> work) {
         // The parent's timeout applies.
         return new SagaScope("Sagas.attempt", null, MAX_TIMEOUT, SagaPropagation.MANDATORY)
-                .<T, RuntimeException>run(this, work::get, result -> false);
+                .<T, RuntimeException>run(this, work::get, SagaScope.failsOnlyByThrowing());
     }
 
     @Override
@@ -144,35 +179,38 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         if (current != null && current.id().equals(context.id())) {
             return work.get(); // The enclosing method or request accounts for this work.
         }
-        SagaWork done = SagaWork.beginInitiator(context, null, StepReceipts.newToken());
+        SagaWork sagaWork = SagaWork.beginInitiator(context, null, StepReceipts.newToken());
         T result;
         SagaContext.Scope bound = context.bind();
         try (bound) {
             result = work.get();
         }
-        Optional<Doubt> doubt = findDoubt(context, done);
+        Optional<Doubt> doubt = findDoubt(context, sagaWork);
         if (doubt.isPresent()) {
             throw cancelBecause(context, doubt.get());
         }
         return result;
     }
 
-    /** Returns a doubt about work whose saga stays open. If this service has none, a coordinator checks the receipts. */
+    /**
+     * Returns the reason to cancel a saga after a {@link #call}, if there is one. Any doubt suffices, because the saga
+     * stays open, and a request that has timed out could still add a step. Otherwise a coordinator checks the receipts.
+     */
     private Optional<Doubt> findDoubt(SagaContext saga, SagaWork work) {
         Map<String, String> receipts = work.receipts().asHeader();
         List<Doubt> doubts = work.doubts();
         if (doubts.isEmpty()) {
-            return requests.findHiddenStep(saga, receipts).map(link -> Doubt.ofRefusal(link, List.of()));
+            return requests.findHiddenStep(saga, receipts).map(step -> step.explainMissingReceipt(List.of()));
         }
         Doubt first = doubts.getFirst();
-        return Optional.of(first.certain() ? first : first.unverified("its step could still join the open saga"));
+        return Optional.of(first.certain() ? first : first.asUnverifiable("its step could still join the open saga"));
     }
 
     /** Closes a saga without presenting receipts, because each {@link #call} has presented its own. */
     @Override
     public void close(String saga) {
         SagaContext context = SagaContext.of(saga);
-        closeOrThrow(context, List.of(), () -> requests.close(context));
+        closeOrThrow(context, List.of(), () -> requests.closeWithoutReceipts(context));
     }
 
     @Override
@@ -180,14 +218,16 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         SagaWork work = SagaWork.of(saga);
         Map<String, String> receipts = work.receipts().asHeader();
         List<Doubt> doubts = work.doubts();
-        if (!doubts.isEmpty() && doubts.getFirst().certain()) {
-            SagaCancelledException failure = doubts.getFirst().toException(saga);
-            cancelQuietly(() -> cancel(saga, HIDDEN_STEP, doubts.getFirst().cause()), saga, failure);
+        Doubt certain = Doubt.firstCertain(doubts).orElse(null);
+        if (certain != null) {
+            SagaCancelledException failure = certain.toException(saga);
+            cancelQuietly(() -> cancel(saga, HIDDEN_STEP, certain.cause()), saga, failure);
             throw failure;
         }
         if (doubts.isEmpty()) {
             closeOrThrow(saga, doubts, () -> requests.close(saga, receipts));
         } else {
+            // A call in doubt may have reached any participant, including one that has no receipts.
             closeOrThrow(saga, doubts, () -> requests.closeStrictly(saga, receipts));
         }
     }
@@ -210,17 +250,23 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     private SagaStatus cancelUnlessEnded(SagaContext saga, CloseResult result, List<Doubt> doubts) {
         return switch (result) {
             case LraRequests.Ended ended -> ended.status();
-            case LraRequests.HiddenStep step -> throw cancelBecause(saga, Doubt.ofRefusal(step.link(), doubts));
-            case LraRequests.SurplusStep step -> throw cancelBecause(saga, Doubt.ofSurplus(step.link()));
+            case LraRequests.HiddenStep step ->
+                throw cancelBecause(saga, step.participant().explainMissingReceipt(doubts));
+            case LraRequests.SurplusStep step ->
+                throw cancelBecause(saga, step.participant().explainSurplus());
             case LraRequests.Unchecked unchecked -> cancelUnchecked(saga, doubts.getFirst(), unchecked.reason());
         };
     }
 
+    /**
+     * Cancels a saga whose doubt no coordinator has checked, and throws. It returns only if the saga has closed after
+     * all, because an earlier attempt of the request has reached a coordinator that has the check.
+     */
     private SagaStatus cancelUnchecked(SagaContext saga, Doubt doubt, String reason) {
         try {
-            throw cancelBecause(saga, doubt.unverified(reason + " whether it has reached a step"));
+            throw cancelBecause(saga, doubt.asUnverifiable(reason + " whether it has reached a step"));
         } catch (SagaEndedException closed) {
-            return SagaStatus.CLOSING; // An earlier attempt has reached a coordinator with the check.
+            return SagaStatus.CLOSING;
         }
     }
 
@@ -245,7 +291,7 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         return doubt.toException(saga);
     }
 
-    /** Sends the cancellation after a failure, also on an interrupted thread, and adds its own failure to that one. */
+    /** Cancels a saga after a failure, also on an interrupted thread. If that fails too, the failure suppresses it. */
     static void cancelQuietly(Runnable cancellation, SagaContext saga, Throwable failure) {
         Interrupts.postponed(() -> {
             try {
@@ -289,16 +335,22 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
     }
 
     /**
-     * Runs a request that closes or cancels the saga, and keeps the thread's persistence contexts from blocking or
-     * reverting the saga's callbacks. The parent of a nested saga has a doubt until the request returns.
+     * Runs a request that closes or cancels the saga.
+     *
+     * <p>The request waits for the saga's callbacks, which need connections and change rows. The thread's persistence
+     * contexts therefore release their connections before it, and drop outdated entities after it.
+     *
+     * <p>The parent of a nested saga has a doubt until the request returns. If the request fails, the doubt remains.
+     *
+     * @param operation "close" or "cancel"
      */
     private SagaStatus end(SagaContext saga, String operation, Supplier<SagaStatus> request) {
         observer.beforeEnd(saga);
         sessions.releaseConnections();
         Optional<SagaContext> parent = parentOf(saga);
         parent.map(SagaWork::of)
-                .ifPresent(work -> work.addDoubt(
-                        saga.id(), Doubt.Kind.END_FAILED.of("its nested saga " + saga, operation, false)));
+                .ifPresent(work ->
+                        work.addDoubt(saga.id(), Doubt.Kind.END_FAILED.about(Subject.nestedSaga(saga), operation)));
         SagaStatus status;
         try {
             status = request.get();
@@ -321,7 +373,8 @@ public record LraClient(LraRequests requests, SagaObserver observer, RequestSess
         if (status.isClosed()) {
             work.add(CallEffect.NESTED);
             List<String> receipts = SagaWork.of(nested).receipts().all();
-            TrackedCall.addSuccess(parent, nested.id(), "its nested saga " + nested, !receipts.isEmpty(), () -> {});
+            Success success = receipts.isEmpty() ? Success.WITHOUT_RECEIPT : Success.WITH_RECEIPT;
+            TrackedCall.addSuccess(parent, nested.id(), Subject.nestedSaga(nested), success, () -> {});
             work.receipts().addAll(receipts);
         } else {
             work.resolveDoubt(nested.id());

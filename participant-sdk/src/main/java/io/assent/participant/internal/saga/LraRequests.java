@@ -30,27 +30,28 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
 
 /**
- * Sends the requests of the coordinators' LRA routes, and translates the responses into results and exceptions. It has no
- * state, and leaves all decisions about a saga to its callers.
+ * Sends the requests about sagas to the coordinators, and translates the responses into results and exceptions. The
+ * routes are those of MicroProfile LRA (Long Running Actions), with Assent's extensions. This class has no state, and
+ * leaves all decisions about a saga to its callers.
  */
 record LraRequests(TextRequests requests) {
 
     /** Starts a coordinator's response about a saga that it has deleted. */
     private static final String FORGOTTEN = "The saga is unknown.";
 
-    /** The response to a close request. A link is the {@code compensate} URL of a step. */
+    /** The response to a close request. */
     sealed interface CloseResult {}
 
     /** The saga is no longer active. It may have been cancelled before the request arrived. */
     record Ended(SagaStatus status) implements CloseResult {}
 
     /** The saga stays active, because no receipt accounts for this step (rules S14 and S15). */
-    record HiddenStep(String link) implements CloseResult {}
+    record HiddenStep(RefusedParticipant participant) implements CloseResult {}
 
     /** The saga stays active, because a failed run has left this duplicate of a step (rule S17). */
-    record SurplusStep(String link) implements CloseResult {}
+    record SurplusStep(RefusedParticipant participant) implements CloseResult {}
 
-    /** The server has not executed a strict close. */
+    /** A strict close has had no effect, because the coordinator is too old for it, or a proxy has responded. */
     record Unchecked(String reason) implements CloseResult {}
 
     /** Returns how long a request is retried. */
@@ -69,7 +70,7 @@ record LraRequests(TextRequests requests) {
                 + (key.isBlank() ? "" : "&Key=" + encode(cut(key, SagaLimits.KEY)))
                 + (parent == null ? "" : "&ParentLRA=" + encode(parent.url()));
         Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), false));
-        if (parent != null && isTooLate(reply)) {
+        if (parent != null && isEndedOrUnknown(reply)) {
             throw ended("The saga \"" + name + "\" cannot start in its parent " + parent, reply);
         }
         if (reply.status() != HttpStatus.CREATED.value()) {
@@ -94,7 +95,7 @@ record LraRequests(TextRequests requests) {
                 Urls.expand(LraPaths.SAGA, saga.id()),
                 Map.of(HttpHeaders.LINK, links, LraHeaders.PARTICIPANT_DATA, data),
                 false));
-        if (isTooLate(reply)) {
+        if (isEndedOrUnknown(reply)) {
             throw ended("The step \"" + step + "\" cannot join the saga " + saga, reply);
         }
         if (reply.status() != HttpStatus.OK.value()) {
@@ -104,35 +105,36 @@ record LraRequests(TextRequests requests) {
     }
 
     /**
-     * Returns the link of a step without a receipt. Only a response with the saga's status shows that there is none. The
-     * request also tells the coordinator that the run has succeeded (rule S17).
+     * Presents the receipts of a {@code Sagas.run} without closing the saga, and returns a step that none accounts for.
+     * Only a response with the saga's status shows that there is no such step, so any other response throws. The request
+     * also tells the coordinator that the run has succeeded (rule S17).
      */
-    Optional<String> findHiddenStep(SagaContext saga, Map<String, String> receipts) {
+    Optional<RefusedParticipant> findHiddenStep(SagaContext saga, Map<String, String> receipts) {
         Reply reply = requestStatus(saga, receipts);
-        if (isTooLate(reply)) {
+        if (isEndedOrUnknown(reply)) {
             throw ended("The work has run in the saga " + saga, reply);
         }
         if (isConflict(reply)) {
-            return Optional.of(reply.body());
+            return Optional.of(refusedIn(reply));
         }
-        if (parse(reply).isEmpty()) {
+        if (statusIn(reply).isEmpty()) {
             throw rejected("check the steps of the saga " + saga + ", so repeat the work or cancel the saga", reply);
         }
         return Optional.empty();
     }
 
     /** Closes the saga without presenting receipts. */
-    CloseResult close(SagaContext saga) {
+    CloseResult closeWithoutReceipts(SagaContext saga) {
         Reply reply = requestEnd(saga, LraPaths.CLOSE, Map.of());
         return isConflict(reply) && reply.body().startsWith("http")
-                ? new SurplusStep(reply.body())
-                : new Ended(statusOf(saga, "close", reply));
+                ? new SurplusStep(refusedIn(reply))
+                : new Ended(statusAfterEnd(saga, "close", reply));
     }
 
     /** Closes the saga if the receipts account for this initiator's steps (rule S14). */
     CloseResult close(SagaContext saga, Map<String, String> receipts) {
         Reply reply = requestEnd(saga, LraPaths.CLOSE, receipts);
-        return isConflict(reply) ? new HiddenStep(reply.body()) : new Ended(statusOf(saga, "close", reply));
+        return isConflict(reply) ? new HiddenStep(refusedIn(reply)) : new Ended(statusAfterEnd(saga, "close", reply));
     }
 
     /**
@@ -142,10 +144,10 @@ record LraRequests(TextRequests requests) {
     CloseResult closeStrictly(SagaContext saga, Map<String, String> receipts) {
         Reply reply = requestEnd(saga, LraPaths.STRICT_CLOSE, receipts);
         if (isConflict(reply)) {
-            return new HiddenStep(reply.body());
+            return new HiddenStep(refusedIn(reply));
         }
-        if (parse(reply).isPresent()) {
-            return new Ended(statusOf(saga, "close", reply));
+        if (statusIn(reply).isPresent()) {
+            return new Ended(statusAfterEnd(saga, "close", reply));
         }
         return new Unchecked(
                 reply.status() == HttpStatus.NOT_FOUND.value()
@@ -157,7 +159,7 @@ record LraRequests(TextRequests requests) {
     SagaStatus cancel(SagaContext saga, String cause, String text) {
         Map<String, String> reason =
                 Map.of(LraHeaders.REASON, (cause + " " + encode(cut(text, SagaLimits.REASON))).strip());
-        return statusOf(saga, "cancel", requestEnd(saga, LraPaths.CANCEL, reason));
+        return statusAfterEnd(saga, "cancel", requestEnd(saga, LraPaths.CANCEL, reason));
     }
 
     private Reply requestEnd(SagaContext saga, String route, Map<String, String> headers) {
@@ -168,12 +170,12 @@ record LraRequests(TextRequests requests) {
         }
     }
 
-    /** Returns the status of a saga that has ended in either way. A rejection names it too. */
-    private static SagaStatus statusOf(SagaContext saga, String verb, Reply reply) {
-        if (!isTooLate(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
+    /** Returns the status after a request to close or cancel. If the saga had already ended, the rejection names it. */
+    private static SagaStatus statusAfterEnd(SagaContext saga, String verb, Reply reply) {
+        if (!isEndedOrUnknown(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
             throw rejected(verb + " the saga " + saga, reply);
         }
-        return parse(reply)
+        return statusIn(reply)
                 .filter(found -> found != SagaStatus.ACTIVE)
                 .orElseThrow(() -> unknown(saga, verb, describe(reply), null));
     }
@@ -183,7 +185,7 @@ record LraRequests(TextRequests requests) {
         Reply reply = requestStatus(saga, Map.of());
         return reply.status() == HttpStatus.NOT_FOUND.value() && !reply.isProblem()
                 ? Optional.empty()
-                : Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga", reply)));
+                : Optional.of(statusIn(reply).orElseThrow(() -> rejected("report the status of the saga", reply)));
     }
 
     /**
@@ -205,14 +207,14 @@ record LraRequests(TextRequests requests) {
                             + " assent_saga_key WHERE saga_url LIKE '%" + saga + "%'",
                     null);
         }
-        return Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga " + saga, reply)));
+        return Optional.of(statusIn(reply).orElseThrow(() -> rejected("report the status of the saga " + saga, reply)));
     }
 
     private Reply requestStatus(SagaContext saga, Map<String, String> headers) {
         return requests.send(new Request(HttpMethod.GET, Urls.expand(LraPaths.STATUS, saga.id()), headers, false));
     }
 
-    private static Optional<SagaStatus> parse(Reply reply) {
+    private static Optional<SagaStatus> statusIn(Reply reply) {
         return Arrays.stream(SagaStatus.values())
                 .filter(status -> status.name()
                         .replace("_", "")
@@ -220,12 +222,20 @@ record LraRequests(TextRequests requests) {
                 .findFirst();
     }
 
+    /** The body of a response with status 409 is the {@code compensate} URL of a participant. */
+    private static RefusedParticipant refusedIn(Reply reply) {
+        return RefusedParticipant.of(reply.body());
+    }
+
     private static boolean isConflict(Reply reply) {
         return reply.status() == HttpStatus.CONFLICT.value();
     }
 
-    /** A coordinator says that in plain text. Problem details report a missing route, and can be a gateway's. */
-    private static boolean isTooLate(Reply reply) {
+    /**
+     * Returns whether the saga has ended or is unknown. A coordinator says so in plain text. The same status with problem
+     * details reports a missing route, and can come from a gateway.
+     */
+    private static boolean isEndedOrUnknown(Reply reply) {
         return !reply.isProblem()
                 && (reply.status() == HttpStatus.NOT_FOUND.value()
                         || reply.status() == HttpStatus.PRECONDITION_FAILED.value());

@@ -28,8 +28,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Runs the body of a step or a compensation in the method's own transaction, or in a new one if it declares none. Every
- * failure rolls that transaction back, and a rollback never looks like a success.
+ * The local transaction in which a step inserts its row of the {@link StepTable}, or a compensation deletes it. That is
+ * the method's own transaction, or a new one if it declares none. {@link StepRecorder} and {@link StepCallbacks} use it.
+ *
+ * <p>The row must change if and only if the method's work commits. Unlike with plain {@code @Transactional}, every
+ * exception therefore rolls back, and a method whose transaction is rollback-only cannot return normally.
  */
 final class RecordedTransaction {
 
@@ -38,6 +41,12 @@ final class RecordedTransaction {
     private final MethodCache<Declaration> declarations;
     private final WarnOnce warn = new WarnOnce(LOG);
 
+    /**
+     * What is known about one method.
+     *
+     * @param invoker joins or begins a transaction, and rolls back after every exception
+     * @param own the method's {@code @Transactional}, or null
+     */
     private record Declaration(
             PlatformTransactionManager manager,
             TransactionalInvoker invoker,
@@ -61,30 +70,52 @@ final class RecordedTransaction {
         String name =
                 ClassUtils.getQualifiedMethodName(invocation.getMethod(), SpringTransactions.targetClass(invocation));
         TransactionAttribute own = spring.declared(invocation);
+        boolean declaresIsolation = own != null && own.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT;
         return new Declaration(
                 manager,
                 spring.invoker(manager, TransactionDefinition.withDefaults(), failure -> true),
-                new EnclosingMethod(
-                        name,
-                        EnclosingTransaction.begins(own),
-                        own != null && own.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT),
+                new EnclosingMethod(name, EnclosingTransaction.begins(own), declaresIsolation),
                 own);
     }
 
+    /** Runs the body in the transaction. A checked exception leaves as a {@link CheckedFailure}. */
+    @Nullable
+    Object run(MethodInvocation invocation, ThrowingCall body) throws Throwable {
+        try {
+            return declarations.get(invocation).invoker().invoke(invocation, () -> {
+                Object result = body.run();
+                if (isRollbackOnly()) {
+                    throw new UnexpectedRollbackException(invocation.getMethod().getName() + " returned normally, but"
+                            + " its transaction is rollback-only, so it had no effect. Let the exception propagate.");
+                }
+                return result;
+            });
+        } catch (Exception e) {
+            overrideRollbackRules(invocation, e);
+            throw e instanceof RuntimeException ? e : new CheckedFailure(e);
+        }
+    }
+
+    private static boolean isRollbackOnly() {
+        TransactionContext distributed = TransactionContext.current();
+        return TransactionAspectSupport.currentTransactionStatus().isRollbackOnly()
+                || (distributed != null && distributed.isRollbackOnly());
+    }
+
     /**
-     * Locks the step's record and calls the method, inside {@link #run}. If the method calls another one that declares
-     * an isolation level, the transaction may restart, and then locks the record again.
+     * Writes the step's row and calls the method, inside {@link #run}. If the method calls another one that declares an
+     * isolation level, {@link IsolationControl} may roll back and restart the transaction, and then writes the row again.
      *
-     * @param lock writes the record, or throws
+     * @param writeRow inserts or deletes the row, which locks it, or throws
      */
     @Nullable
-    Object callWithRecord(MethodInvocation invocation, StepTable table, Runnable lock, ThrowingCall method)
+    Object callWithRecord(MethodInvocation invocation, StepTable table, Runnable writeRow, ThrowingCall method)
             throws Throwable {
         Connection connection = table.connection();
         IsolationControl isolation;
         try {
             isolation = connection.unwrap(IsolationControl.class);
-            isolation.runRepeatably(lock::run);
+            isolation.runRepeatably(writeRow::run);
         } catch (SQLException e) {
             throw StepTable.translate(e);
         }
@@ -105,41 +136,30 @@ final class RecordedTransaction {
         }
     }
 
-    @Nullable
-    Object run(MethodInvocation invocation, ThrowingCall body) throws Throwable {
-        try {
-            return declarations.get(invocation).invoker().invoke(invocation, () -> {
-                Object result = body.run();
-                TransactionContext distributed = TransactionContext.current();
-                if (TransactionAspectSupport.currentTransactionStatus().isRollbackOnly()
-                        || (distributed != null && distributed.isRollbackOnly())) {
-                    throw new UnexpectedRollbackException(invocation.getMethod().getName() + " returned normally, but"
-                            + " its transaction is rollback-only, so it had no effect. Let the exception propagate.");
-                }
-                return result;
-            });
-        } catch (Exception e) {
-            overrideRollbackRules(invocation, e);
-            throw e instanceof RuntimeException ? e : new CheckedFailure(e);
-        }
-    }
-
     /**
-     * Runs the action once the transaction's changes are flushed, before it commits. It prefers the flush of the commit,
-     * because an additional one can repeat updates and their listeners, and reports failures with other exceptions.
+     * Runs the action once the transaction's changes are flushed, before it commits. If possible, it waits for the flush
+     * of the commit. An additional flush can repeat updates and their listeners, and reports failures with other
+     * exceptions.
      */
     void afterFlush(MethodInvocation invocation, OrmSupport orm, Runnable action) {
         Object resource = declarations.get(invocation).manager() instanceof ResourceTransactionManager manager
                 ? TransactionSynchronizationManager.getResource(manager.getResourceFactory())
                 : null;
         TransactionStatus status = TransactionAspectSupport.currentTransactionStatus();
-        if (!status.isRollbackOnly() && (resource == null || !orm.afterLastFlush(resource, action))) {
+        if (status.isRollbackOnly()) {
+            return;
+        }
+        boolean deferredToCommit = resource != null && orm.afterLastFlush(resource, action);
+        if (!deferredToCommit) {
             status.flush();
             action.run();
         }
     }
 
-    /** If the method's own transaction tried to commit, Spring would replace the exception with one about the rollback. */
+    /**
+     * Marks the method's own transaction for rollback if its rules would commit after this exception. That commit would
+     * fail, and Spring would then replace the application's exception with one about the rollback.
+     */
     private void overrideRollbackRules(MethodInvocation invocation, Exception failure) {
         TransactionAttribute own = declarations.get(invocation).own();
         if (own == null || own.rollbackOn(failure)) {

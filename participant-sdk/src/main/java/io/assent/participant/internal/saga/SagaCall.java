@@ -2,16 +2,20 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.internal.http.SafeMethods;
+import io.assent.participant.internal.saga.Doubt.Kind;
+import io.assent.participant.internal.saga.Doubt.Subject;
+import io.assent.participant.internal.saga.TrackedCall.Success;
 import io.assent.participant.saga.SagaContext;
 import java.util.Collection;
-import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One outgoing HTTP request in a saga. It is a doubt of its {@link SagaWork} from its start until a response shows that
- * its status matches its effect. Only the first of {@link #onResponse}, {@link #onFailure} and {@link #close} counts.
+ * One outgoing HTTP request in a saga. The interceptors of the HTTP clients create it, and report what happens to it.
+ *
+ * <p>A request that can write is a {@link Doubt} of its {@link SagaWork} from the start. A response resolves that doubt if
+ * its status matches the effects that it reports: a success whose steps have committed, or an error without a step. Only
+ * the first of {@link #onResponse}, {@link #onFailure} and {@link #close} counts.
  */
 public final class SagaCall implements AutoCloseable {
 
@@ -27,12 +31,18 @@ public final class SagaCall implements AutoCloseable {
     /** The value of {@value #EFFECTS_HEADER} for a call that has done nothing. */
     public static final String NO_EFFECTS = "none";
 
+    /** False for a safe method such as GET. */
     private final boolean mayRunStep;
+
     private final SagaTag tag;
     private final SagaWork work;
     private final CallIdAllocator.AssignedId assigned;
+    private final Subject subject;
+
+    /** Whether this call retries one that is still in doubt. Both have the same ID. */
     private final boolean earlierAttemptInDoubt;
-    private final TrackedCall result;
+
+    private final TrackedCall tracked;
     private volatile boolean headersReplaced;
 
     /**
@@ -50,12 +60,11 @@ public final class SagaCall implements AutoCloseable {
         assigned = work.outgoingIds()
                 .acquire(method + " " + url + " " + (body == null ? UUID.randomUUID() : UUID.nameUUIDFromBytes(body)));
         earlierAttemptInDoubt = work.hasDoubt(assigned.id());
-        // The query and the user information can hold secrets.
-        String subject = "its request " + method + " " + url.split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
+        subject = Subject.request(method, url);
         if (mayRunStep) {
-            work.addDoubt(assigned.id(), Doubt.Kind.NO_RESPONSE.of(subject, false));
+            addDoubt(Kind.NO_RESPONSE.about(subject));
         }
-        result = TrackedCall.begin(saga, assigned.id(), subject, assigned.release());
+        tracked = TrackedCall.begin(saga, assigned.id(), subject, assigned.release());
     }
 
     /** Returns the value of {@value #HEADER} for a request in a distributed transaction, in which no step can run. */
@@ -79,95 +88,97 @@ public final class SagaCall implements AutoCloseable {
      * @param report the values of its header {@value #EFFECTS_HEADER}, which only services with the SDK send
      */
     public void onResponse(int status, Collection<String> report) {
-        result.end(() -> evaluate(status, report));
+        tracked.end(() -> evaluate(CallResponse.of(status, report)));
     }
 
-    private void evaluate(int status, Collection<String> report) {
-        List<String> tokens = CallEffect.tokensOf(report);
-        Set<CallEffect> effects = CallEffect.parse(tokens);
-        if (tokens.stream().anyMatch(token -> SagaTag.isToken(token) && !token.equals(tag.toToken()))) {
-            onForeignResponse(effects);
+    private void evaluate(CallResponse response) {
+        if (response.isForAnotherSaga(tag)) {
+            onReplayedResponse(response);
+            allowRetry();
             return;
         }
-        boolean unreported = mayRunStep && (report.isEmpty() || status == 202);
-        boolean step = effects.contains(CallEffect.APPLIED) && tokens.stream().anyMatch(StepReceipts::isToken);
-        if (status >= 400) {
-            onError(status, effects, unreported);
-            assigned.release().run();
-        } else if (effects.contains(CallEffect.FAILED)) {
-            result.addDoubt(Doubt.Kind.SUCCESS_STATUS, status, true);
-            assigned.release().run();
+        if (response.isError()) {
+            onError(response);
+            allowRetry();
+        } else if (response.reports(CallEffect.FAILED)) {
+            addDoubt(Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
+            allowRetry();
         } else {
-            if (unreported || effects.contains(CallEffect.APPLIED)) {
-                result.onApplied(step);
-            }
-            onSuccess(effects);
+            onSuccess(response);
         }
         if (headersReplaced && mayRunStep) {
-            result.addDoubt(Doubt.Kind.HEADERS_REPLACED, "", effects.contains(CallEffect.APPLIED));
+            addDoubt(Kind.HEADERS_REPLACED.about(subject).certainIf(response.reports(CallEffect.APPLIED)));
         }
-        work.receipts().addAll(tokens);
+        work.receipts().addAll(response.tokens());
     }
 
     /** A cache or a gateway has replayed the response of another saga, whose effects and receipts do not count here. */
-    private void onForeignResponse(Set<CallEffect> effects) {
-        if (mayRunStep && !effects.isEmpty()) {
-            result.addDoubt(Doubt.Kind.REPLAYED, "", true);
+    private void onReplayedResponse(CallResponse response) {
+        if (mayRunStep && !response.effects().isEmpty()) {
+            addDoubt(Kind.REPLAYED.about(subject).asCertain());
         } else {
             onNoEffect();
         }
-        assigned.release().run();
     }
 
-    private void onSuccess(Set<CallEffect> effects) {
-        if (effects.contains(CallEffect.NESTED)) {
+    private void onSuccess(CallResponse response) {
+        if (mayHaveUnreportedEffect(response) || response.reports(CallEffect.APPLIED)) {
+            tracked.onApplied(response.hasReceiptOfAppliedStep() ? Success.WITH_RECEIPT : Success.WITHOUT_RECEIPT);
+        }
+        if (response.reports(CallEffect.NESTED)) {
             work.add(CallEffect.NESTED);
         }
-        if (effects.contains(CallEffect.UNCERTAIN)) {
-            result.addDoubt(Doubt.Kind.IGNORED_DOWNSTREAM, "", true);
-        } else if (earlierAttemptInDoubt && effects.contains(CallEffect.NESTED)) {
-            result.addDoubt(Doubt.Kind.NESTED_TWICE, "", false);
+        if (response.reports(CallEffect.UNCERTAIN)) {
+            addDoubt(Kind.IGNORED_DOWNSTREAM.about(subject).asCertain());
+        } else if (earlierAttemptInDoubt && response.reports(CallEffect.NESTED)) {
+            addDoubt(Kind.NESTED_TWICE.about(subject));
         } else {
-            if (effects.contains(CallEffect.UNCONFIRMED)) {
-                // Under an ID of its own, so that no close finds the call without a doubt.
-                work.addDoubt(assigned.id() + " downstream", result.describe(Doubt.Kind.IGNORED_DOWNSTREAM));
+            if (response.reports(CallEffect.UNCONFIRMED)) {
+                // The called service's doubt outlasts this call's, so it needs an ID of its own. It is added first,
+                // because another thread could otherwise close the saga while neither exists.
+                work.addDoubt(assigned.id() + " downstream", Kind.IGNORED_DOWNSTREAM.about(subject));
             }
             work.resolveDoubt(assigned.id());
         }
     }
 
-    private void onError(int status, Set<CallEffect> effects, boolean unreported) {
-        if (effects.contains(CallEffect.FAILED)) {
+    private void onError(CallResponse response) {
+        if (response.reports(CallEffect.FAILED)) {
             work.add(CallEffect.FAILED);
         }
-        if (effects.contains(CallEffect.APPLIED) || effects.contains(CallEffect.UNCERTAIN)) {
-            result.addDoubt(Doubt.Kind.ERROR_STATUS, status + " after a step had committed", true);
-        } else if (effects.contains(CallEffect.UNCONFIRMED) || (unreported && (status >= 500 || status == 408))) {
-            // A gateway also responds with 5xx or 408 if it loses the response of a step that has committed.
-            result.addDoubt(Doubt.Kind.ERROR_STATUS, status, false);
+        boolean mayHideSuccess = mayHaveUnreportedEffect(response) && response.mayReplaceLostResponse();
+        if (response.reports(CallEffect.APPLIED) || response.reports(CallEffect.UNCERTAIN)) {
+            String detail = response.status() + " after a step had committed";
+            addDoubt(Kind.ERROR_STATUS.about(subject, detail).asCertain());
+        } else if (response.reports(CallEffect.UNCONFIRMED) || mayHideSuccess) {
+            addDoubt(Kind.ERROR_STATUS.about(subject, response.status()));
         } else {
             onNoEffect();
         }
     }
 
+    private boolean mayHaveUnreportedEffect(CallResponse response) {
+        return mayRunStep && !response.hasFullReport();
+    }
+
     /** Notes that the request has failed without a response. */
     public void onFailure(Throwable failure) {
-        result.end(() -> {
+        tracked.end(() -> {
             if (ConnectFailures.isConnectFailure(failure)) {
                 onNoEffect();
             }
-            assigned.release().run();
+            allowRetry();
         });
     }
 
     /** Notes that the body of the response is incomplete, so that the application sees a failure despite its status. */
     public void onBodyFailure() {
-        result.onResultLost(Doubt.Kind.INCOMPLETE, "");
+        tracked.onResultLost(Kind.INCOMPLETE, "");
     }
 
     /** Notes that the client has failed while it converted or handled the response. */
     public void onReadFailure() {
-        result.onResultLost(Doubt.Kind.UNREADABLE, "");
+        tracked.onResultLost(Kind.UNREADABLE, "");
     }
 
     /** Notes, before the response, that the request was sent as part of another saga or call. */
@@ -178,12 +189,22 @@ public final class SagaCall implements AutoCloseable {
     /** Gives up waiting for a response. */
     @Override
     public void close() {
-        result.end(assigned.release());
+        tracked.end(assigned.release());
     }
 
+    /** Resolves the doubt, unless it is also that of an earlier attempt, which may have had an effect. */
     private void onNoEffect() {
         if (!earlierAttemptInDoubt) {
             work.resolveDoubt(assigned.id());
         }
+    }
+
+    private void addDoubt(Doubt doubt) {
+        work.addDoubt(assigned.id(), doubt);
+    }
+
+    /** Passes the ID on to the next equal request, which then counts as a retry of this one. */
+    private void allowRetry() {
+        assigned.release().run();
     }
 }

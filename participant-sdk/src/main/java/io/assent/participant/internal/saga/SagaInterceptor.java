@@ -4,6 +4,7 @@ import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.saga.KeyedSaga.IfAlreadyClosed;
 import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.SagaPropagation;
@@ -28,13 +29,22 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
-/** The advice of {@link Saga}. */
+/**
+ * The advice of {@link Saga}. It runs the method in a {@link SagaScope}, or as a {@link KeyedSaga} if the call has an
+ * idempotency key.
+ */
 public final class SagaInterceptor implements MethodInterceptor {
 
     private final Supplier<SagaLifecycle> sagas;
     private final MethodCache<Settings> settings;
 
-    /** The settings of one method, with placeholders resolved. */
+    /**
+     * The settings of one method, with placeholders resolved.
+     *
+     * @param key the expression of the business key, by which operators find the saga
+     * @param fingerprint distinguishes overloaded methods that share their default name, or null
+     * @param returnsFuture whether the method has {@code @Async} and returns a future
+     */
     record Settings(
             String name,
             @Nullable IdempotencyKeyExpression key,
@@ -67,7 +77,7 @@ public final class SagaInterceptor implements MethodInterceptor {
 
         /** Overloads share their default name, so one would otherwise take the other's closed saga for its own. */
         private static @Nullable String signatureIfOverloaded(Class<?> type, Method method) {
-            long namesakes = StepCatalog.annotatedMethods(ClassUtils.getUserClass(type)).stream()
+            long namesakes = SagaMethods.annotatedMethods(ClassUtils.getUserClass(type)).stream()
                     .filter(other -> other.getName().equals(method.getName()))
                     .count();
             return namesakes > 1 ? Arrays.toString(method.getParameterTypes()) : null;
@@ -88,7 +98,12 @@ public final class SagaInterceptor implements MethodInterceptor {
         }
     }
 
-    /** Creates the advice, which obtains the sagas when a method is first called. */
+    /**
+     * Creates the advice.
+     *
+     * @param sagas resolved when a method is first called
+     * @param beans resolves the placeholders in annotations
+     */
     public SagaInterceptor(Supplier<Sagas> sagas, ConfigurableListableBeanFactory beans) {
         this.sagas = SingletonSupplier.of(() -> SagaLifecycle.of(sagas.get()));
         this.settings = new MethodCache<>(invocation -> Settings.of(
@@ -113,9 +128,12 @@ public final class SagaInterceptor implements MethodInterceptor {
         SagaDefinition definition = method.definitionOf(invocation);
         Object result = definition.idempotencyKey() == null
                 ? SagaScope.of(definition, method.propagation()).run(sagas.get(), work, isError)
-                : new KeyedSaga(sagas.get(), definition)
-                        .run(work, isError, invocation.getMethod().getReturnType() != void.class);
+                : new KeyedSaga(sagas.get(), definition).run(work, isError, ifAlreadyClosed(invocation.getMethod()));
         return method.returnsFuture() ? CompletableFuture.completedFuture(result) : result;
+    }
+
+    private static IfAlreadyClosed ifAlreadyClosed(Method method) {
+        return method.getReturnType() == void.class ? IfAlreadyClosed.RETURN_NULL : IfAlreadyClosed.THROW;
     }
 
     /** The advice of {@code @Async} would wait on this thread too, but only after the saga has ended. */

@@ -27,8 +27,14 @@ record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
     private static final Duration POSTPONEMENT = Duration.ofDays(1);
 
     private enum Finding {
+
+        /** The coordinators no longer know the saga. */
         FORGOTTEN,
+
+        /** The saga has finished, and the coordinators will forget it when their retention has passed. */
         RETAINED,
+
+        /** The saga is running or needs an operator, or its outcome is unknown. */
         UNFINISHED
     }
 
@@ -43,9 +49,11 @@ record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
         List<Row> forgotten = new ArrayList<>();
         List<Row> postponed = new ArrayList<>();
         for (int i = 0; i < rows.size(); i++) {
+            // A retained saga is out of order if that of a later row is already forgotten.
+            boolean outOfOrder = i < lastForgotten;
             if (findings.get(i) == Finding.FORGOTTEN) {
                 forgotten.add(rows.get(i));
-            } else if (findings.get(i) == Finding.UNFINISHED || i < lastForgotten) {
+            } else if (findings.get(i) == Finding.UNFINISHED || outOfOrder) {
                 postponed.add(rows.get(i));
             }
         }

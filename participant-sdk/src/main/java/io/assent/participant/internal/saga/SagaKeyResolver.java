@@ -45,10 +45,12 @@ final class SagaKeyResolver {
     private final String key;
     private final String operation;
 
-    /** Allows for one lease to expire, and for as long a compensation. */
+    /** Allows one lease time for a lease to expire, and another for compensations. */
     private final Deadline waitUntil;
 
+    /** The row of an active saga as it was last read, and when its lease expires unless the row changes. */
     private @Nullable Row watched;
+
     private Deadline leaseEnd = Deadline.in(Duration.ZERO);
 
     /** The row of the call's saga. Unless that has closed, the call has just written the row, and may run in the saga. */
@@ -85,6 +87,7 @@ final class SagaKeyResolver {
         }
     }
 
+    /** Acts on the status of the row's saga. Returns empty if the call must wait and look again. */
     private Optional<Resolution> follow(Row row) {
         SagaStatus status = statusOf(row).orElse(null);
         if (status == null) {
@@ -147,7 +150,10 @@ final class SagaKeyResolver {
         }
     }
 
-    /** The wait is limited to one lease on this instance's own clock, because that of the row may be ahead. */
+    /**
+     * Returns whether the row's lease has expired. The row has the time of another instance, whose clock may be ahead, so
+     * an unchanged row expires after at most one lease time on this instance's clock.
+     */
     private boolean isAbandoned(Row row) {
         if (!row.equals(watched)) {
             watched = row;
@@ -159,8 +165,8 @@ final class SagaKeyResolver {
     }
 
     /**
-     * Resumes an abandoned saga, or cancels it if it has a nested saga of the application. That one would run again, and
-     * may have an unfinished compensation for which nothing waits any more.
+     * Resumes an abandoned saga. If the application has started a nested saga in it, this cancels it instead. The nested
+     * saga would run a second time, and could have an unfinished compensation for which nothing waits any more.
      */
     private Optional<Resolution> resume(Row row) {
         if (!keys.table().take(row, Instant.now().toEpochMilli())) {
@@ -177,8 +183,9 @@ final class SagaKeyResolver {
     }
 
     /**
-     * Adds an empty nested saga that ends with its parent, and returns whether all earlier ones are such marks too. Nested sagas are numbered
-     * consecutively, so its number shows that.
+     * Adds an empty nested saga as a mark, and returns whether the saga has no nested sagas other than such marks. The
+     * coordinator numbers nested sagas consecutively, so the new one then has the number of this resumption. A mark ends
+     * with its parent.
      */
     private boolean markResumption(SagaContext saga, int expectedNumber) {
         SagaContext mark;

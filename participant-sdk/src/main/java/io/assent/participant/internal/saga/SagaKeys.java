@@ -22,11 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The idempotency keys of this application's sagas. In the background, it renews the leases of the running executions,
- * and deletes the rows of forgotten sagas.
+ * Maintains the {@link SagaKeyTable}, which holds the idempotency keys of this application's sagas. In the background, it
+ * renews the leases of the running executions, and deletes the rows of the sagas that the coordinators have forgotten.
  *
- * <p>A lease keeps a repeated call from disturbing an execution that is only slow. It serves progress alone: a saga is
- * also safe if a frozen execution continues after its lease has expired. This class is thread-safe.
+ * <p>A <i>lease</i> is the time in a key's row at which an execution was last known to run. A repeated call waits until
+ * that is old enough, so that it does not disturb an execution that is only slow. Safety does not depend on it: a frozen
+ * execution may continue after its lease has expired (see {@link KeyedSaga}). This class is thread-safe.
  */
 public final class SagaKeys implements AutoCloseable {
 
@@ -63,7 +64,7 @@ public final class SagaKeys implements AutoCloseable {
 
         private void renew() {
             if (firstRenewal.isOver()) {
-                record(Instant.now().toEpochMilli());
+                storeRunningAt(Instant.now().toEpochMilli());
             }
         }
 
@@ -74,20 +75,18 @@ public final class SagaKeys implements AutoCloseable {
                     .isPresent();
         }
 
-        /**
-         * Stops the renewals.
-         *
-         * @param mayBeActive whether the saga may not have ended, so that the next call should resume it at once
-         */
-        void end(boolean mayBeActive) {
+        void stopRenewing() {
             leases.remove(this);
-            if (mayBeActive) {
-                sessions.releaseConnections();
-                Interrupts.postponed(() -> record(0));
-            }
         }
 
-        private boolean record(long runningAt) {
+        /** Gives up a saga that may still be active, so that the next call can resume it without waiting. */
+        void expireNow() {
+            stopRenewing();
+            sessions.releaseConnections();
+            Interrupts.postponed(() -> storeRunningAt(0));
+        }
+
+        private boolean storeRunningAt(long runningAt) {
             try {
                 table.setRunningAt(row, runningAt);
                 return true;
@@ -99,7 +98,8 @@ public final class SagaKeys implements AutoCloseable {
     }
 
     /**
-     * Does nothing before {@link #start}, because an application that scans all beans also creates this one.
+     * Creates the bean, which does nothing before {@link #start}. An application without keys also creates it if it scans
+     * all beans, and must not get the table for that.
      *
      * @param tableCreation creates or validates the table
      * @param application the name that scopes the keys, or null

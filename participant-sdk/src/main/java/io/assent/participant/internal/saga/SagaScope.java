@@ -16,9 +16,11 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Runs work in a new saga, which closes if the work succeeds and is cancelled otherwise.
+ * Runs a saga method, or work that is passed to {@code Sagas}, in a new saga. The saga closes if the work succeeds, and
+ * is cancelled otherwise.
  *
- * @param key the business key, or null
+ * @param key the business key by which operators find the saga, or null
+ * @param propagation {@code MANDATORY} for an <i>attempt</i>: a nested saga after whose failure its parent can continue
  */
 record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropagation propagation) {
 
@@ -36,6 +38,11 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         return new SagaScope(definition.name(), definition.key(), definition.timeout(), propagation);
     }
 
+    /** Returns the test for work whose results never report a failure, unlike those of a controller. */
+    static Predicate<@Nullable Object> failsOnlyByThrowing() {
+        return result -> false;
+    }
+
     /**
      * Runs the work.
      *
@@ -43,6 +50,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
      */
     <T extends @Nullable Object, E extends Throwable> T run(
             SagaLifecycle sagas, Work<T, E> work, Predicate<@Nullable Object> isError) throws E {
+        // In an after-commit callback, Spring still has the ended transaction bound to the thread.
         SagaContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
         try (suspended) {
             return beginAndRun(sagas, work, isError);
@@ -55,7 +63,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         checkCallSite(parent);
         long startedAt = System.nanoTime();
         SagaContext saga = sagas.begin(name, key, timeout);
-        SagaWork done = SagaWork.beginInitiator(saga, parent, sagas.tokenOf(saga));
+        SagaWork sagaWork = SagaWork.beginInitiator(saga, parent, sagas.tokenOf(saga));
         try {
             return runAndEnd(sagas, saga, work, isError);
         } catch (Throwable failure) {
@@ -65,10 +73,10 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
                 LOG.warn(
                         "A saga has failed after its timeout expired: saga={} name={} timeout={}", saga, name, timeout);
             }
-            awaitCompensations(sagas, saga, failure);
+            awaitCompensationsOfAttempt(sagas, saga, failure);
             throw failure;
         } finally {
-            done.end();
+            sagaWork.end();
         }
     }
 
@@ -88,7 +96,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         if (failed) {
             // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
             sagas.cancel(saga, "error-response", "The method responded with an error status");
-            awaitCompensations(sagas, saga, null);
+            awaitCompensationsOfAttempt(sagas, saga, null);
         } else {
             sagas.closeChecked(saga);
         }
@@ -100,13 +108,15 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
      * compensation that arrived after that would release the room. If the wait fails, the parent can no longer close,
      * so its later attempts need not wait.
      */
-    private void awaitCompensations(SagaLifecycle sagas, SagaContext saga, @Nullable Throwable failure) {
+    private void awaitCompensationsOfAttempt(SagaLifecycle sagas, SagaContext saga, @Nullable Throwable failure) {
         SagaContext parent = SagaContext.current();
         if (propagation != SagaPropagation.MANDATORY || parent == null) {
             return;
         }
         if (!SagaWork.of(parent).hasDoubt(UNCOMPENSATED) && !sagas.awaitCompensations(saga)) {
-            Doubt doubt = Doubt.Kind.UNCOMPENSATED.of("its nested saga " + saga, true);
+            Doubt doubt = Doubt.Kind.UNCOMPENSATED
+                    .about(Doubt.Subject.nestedSaga(saga))
+                    .asCertain();
             SagaWork.of(parent).addDoubt(UNCOMPENSATED, doubt);
             throw new SagaException(
                     "The saga " + parent + " cannot continue, because " + doubt.cause() + ". " + doubt.remedy(),
@@ -125,13 +135,16 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
                     + " transaction, which could abort after the saga has closed. Make that transaction a step of the"
                     + " saga, with @SagaStep on its method.");
         }
-        if (parent == null
-                && TransactionSynchronizationManager.isActualTransactionActive()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+        if (parent == null && isInWritingTransaction()) {
             throw new IllegalTransactionStateException("The saga \"" + name + "\" cannot run inside a transaction,"
                     + " which could roll back after the saga has closed. Begin the saga outside the transaction, and"
                     + " make that transaction a step. If the method has @Saga only to serve callers without a saga, replace"
                     + " that with @SagaStep(outside = LOCAL).");
         }
+    }
+
+    private static boolean isInWritingTransaction() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     }
 }

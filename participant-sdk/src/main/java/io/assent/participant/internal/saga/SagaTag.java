@@ -38,6 +38,7 @@ public record SagaTag(String value) {
         return call.split(";", 2)[0] + ";" + value;
     }
 
+    /** Returns the item by which the response repeats the tag in {@value SagaCall#EFFECTS_HEADER}. */
     public String toToken() {
         return PREFIX + value;
     }

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A part of a {@link SagaWork} that a library runs for the application, possibly on another thread. The library can
  * report a failure although calls of the task have succeeded, as a circuit breaker does after its time limit. The task is
- * then <i>abandoned</i>: its calls are lost, and it cannot start further ones.
+ * then <i>abandoned</i>: the results of its calls are <i>lost</i>, which turns the successful ones into {@link Doubt
+ * doubts}, and it cannot start further calls.
  *
- * <p>A task has a context of its own, by which its calls find it on any thread. This class is thread-safe.
+ * <p>A task has a {@link SagaContext} of its own, by which its calls find it on any thread. This class is thread-safe.
  */
 public final class SagaTask {
 
@@ -23,23 +24,33 @@ public final class SagaTask {
     private final SagaContext context;
     private final String name;
     private final @Nullable SagaTask parent;
-
-    /** Whether the SDK sees the application stop waiting for the task. */
-    private final boolean attended;
+    private final LateCalls lateCalls;
 
     /** The calls so far, including those of the tasks within this one. */
     private final List<TrackedCall> calls = new ArrayList<>();
 
+    /** The number of leading {@link #calls} whose results a reactive chain has passed on. */
     private int delivered;
+
+    /** Whether there were too many calls to remember. */
     private boolean overflowed;
+
     private volatile boolean abandoned;
 
-    private SagaTask(SagaContext saga, String name, boolean attended) {
+    /** What happens to the calls that a task starts after it has been abandoned. */
+    private enum LateCalls {
+        REJECTED,
+
+        /** They are made, and their results count as lost. */
+        ALLOWED
+    }
+
+    private SagaTask(SagaContext saga, String name, LateCalls lateCalls) {
         this.work = SagaWork.of(saga);
         this.context = SagaContext.of(saga.url());
         this.name = name;
         this.parent = of(saga);
-        this.attended = attended;
+        this.lateCalls = lateCalls;
         SagaBinding.stateOf(context).set(this);
     }
 
@@ -60,15 +71,15 @@ public final class SagaTask {
 
     /** Begins a task that the saga need not wait for, because it may never run or an enclosing one accounts for it. */
     public static SagaTask beginOptional(SagaContext saga, String name) {
-        return new SagaTask(saga, name, true);
+        return new SagaTask(saga, name, LateCalls.REJECTED);
     }
 
     /**
-     * Begins an optional task that the application can also stop waiting for without the SDK noticing. It may be shared
-     * with other callers, so its calls are still made, and lost, after it has been abandoned.
+     * Begins an optional task whose work may be shared with other callers, as that of a reactive chain can be. Its calls
+     * are therefore still made after it has been abandoned, and their results count as lost.
      */
-    static SagaTask beginUnattended(SagaContext saga, String name) {
-        return new SagaTask(saga, name, false);
+    static SagaTask beginShared(SagaContext saga, String name) {
+        return new SagaTask(saga, name, LateCalls.ALLOWED);
     }
 
     /** Begins an optional task within this one. */
@@ -113,16 +124,21 @@ public final class SagaTask {
     /**
      * Checks that a call in this context would have a receiver for its result.
      *
-     * @throws CancellationException if an enclosing attended task is abandoned, and the saga continues
+     * @throws CancellationException if an enclosing task that is not shared is abandoned, and the saga continues
      */
     static void requireNotAbandoned(SagaContext saga) {
         for (SagaTask task = of(saga); task != null; task = task.parent) {
-            if (task.abandoned && task.attended && !task.work.hasEnded()) {
+            if (task.rejectsCalls()) {
                 throw new CancellationException("The call was not made, because " + task.name + " has failed or timed"
                         + " out, and the saga " + saga
                         + " continues without it. Leave a host that has no steps out of assent.propagation.hosts.");
             }
         }
+    }
+
+    /** Once the saga has ended, the coordinator rejects further steps by itself. */
+    private boolean rejectsCalls() {
+        return abandoned && lateCalls == LateCalls.REJECTED && !work.hasEnded();
     }
 
     /** Returns the context by which calls find this task. */
@@ -144,12 +160,12 @@ public final class SagaTask {
         work.unfinishedTasks().remove(this);
     }
 
-    /** Notes that the application receives one of several results, which stands for the calls so far. */
+    /** Notes that a reactive chain has emitted a signal, which delivers the results of the calls so far. */
     synchronized void onDelivery() {
         delivered = calls.size();
     }
 
-    /** Notes that the application wants no further result. */
+    /** Notes that a reactive chain is cancelled, which loses the results of the calls since its last signal. */
     synchronized void loseUndelivered() {
         calls.subList(delivered, calls.size()).forEach(this::lose);
     }
@@ -161,7 +177,7 @@ public final class SagaTask {
         calls.clear();
         delivered = 0;
         if (overflowed) {
-            work.addDoubt("", tooMany());
+            work.addDoubt(SagaWork.OVERFLOW_ID, tooMany());
         }
         complete();
     }
@@ -171,6 +187,8 @@ public final class SagaTask {
     }
 
     private Doubt tooMany() {
-        return Doubt.Kind.TOO_MANY.of(name, SagaWork.MAX_DOUBTS, true);
+        return Doubt.Kind.TOO_MANY
+                .about(Doubt.Subject.named(name), SagaWork.MAX_DOUBTS)
+                .asCertain();
     }
 }

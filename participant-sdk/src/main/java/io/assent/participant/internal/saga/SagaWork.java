@@ -18,18 +18,23 @@ import org.slf4j.event.Level;
 import org.springframework.util.ClassUtils;
 
 /**
- * The work that one {@link SagaContext} has done: a saga method, a call of {@code Sagas.run} or an incoming request.
+ * Records what one saga method, one call of {@code Sagas.run} or one incoming request has done in a saga. It is attached
+ * to the {@link SagaContext} of that work. This class is thread-safe.
  *
- * <p>Closing a saga keeps every step that has committed, so the application must know which those are. A {@link Doubt} is
- * a call whose real effect may differ from the result that the application has seen, such as a request that timed out.
- * A successful retry resolves it. A request reports its remaining doubts to its caller as a {@link CallEffect}. A saga
- * with a certain doubt is cancelled. One with other doubts closes only if the coordinator finds a receipt for every
- * participant, which shows that those calls have reached none. This class is thread-safe.
+ * <p>Closing a saga keeps every step that has committed, so the application must have seen the result of each. This class
+ * therefore collects the {@link StepReceipts} of the results that have arrived, and a {@link Doubt} for each call whose
+ * effect may differ from its result. A successful retry resolves a doubt.
+ *
+ * <p>An incoming request passes both on to its caller, in a {@link #report}. The <i>initiator</i>, which is a saga method
+ * or a {@code Sagas.run}, leaves them to {@link LraClient}, which decides whether the saga may close.
  */
 public final class SagaWork {
 
     /** The number of doubts, including requests in progress, that can be resolved. Further ones are permanent. */
     static final int MAX_DOUBTS = 10_000;
+
+    /** The ID of the one doubt that stands for all those beyond the limit. No call has this ID, so none resolves it. */
+    static final String OVERFLOW_ID = "";
 
     private static final boolean WEB_CLIENT = ClassUtils.isPresent(
             "org.springframework.web.reactive.function.client.WebClient", SagaWork.class.getClassLoader());
@@ -46,19 +51,25 @@ public final class SagaWork {
     private final Map<String, Doubt> doubts = new LinkedHashMap<>();
 
     private final EnumSet<CallEffect> effects = EnumSet.noneOf(CallEffect.class);
-    private boolean calledOthers;
+
+    /** Whether a call has succeeded without the receipt of a step, such as one to a service without the SDK. */
+    private boolean hasSuccessWithoutReceipt;
+
     private volatile boolean ended;
 
-    private SagaWork(String callId, String initiator, CallIds outgoingIds) {
+    private SagaWork(String callId, String initiatorToken, CallIds outgoingIds) {
         this.outgoingIds = outgoingIds;
-        this.receipts = new StepReceipts(initiator);
+        this.receipts = new StepReceipts(initiatorToken);
         this.callId = callId;
         if (WEB_CLIENT) {
             SubscriptionTask.install();
         }
     }
 
-    /** Returns the work of this context. The context of a {@link SagaTask} contributes to the work that has begun it. */
+    /**
+     * Returns the work of this context, and creates one if it has none. The context of a {@link SagaTask} contributes to
+     * the work that has begun the task.
+     */
     public static SagaWork of(SagaContext saga) {
         Object state = SagaBinding.stateOf(saga)
                 .updateAndGet(known -> known != null ? known : new SagaWork("", "", CallIds.ofInitiator()));
@@ -73,12 +84,18 @@ public final class SagaWork {
      */
     public static void beginRequest(SagaContext saga, String identity) {
         String[] parts = identity.split(";", 2);
-        String initiator = parts.length == 2 ? parts[1] : "";
-        CallIds ids = CallIds.ofRequest(saga.id(), parts[0], StepReceipts.isToken(initiator));
-        SagaBinding.stateOf(saga).set(new SagaWork(CallIdAllocator.digest(parts[0]), initiator, ids));
+        String call = parts[0];
+        String token = parts.length == 2 ? parts[1] : "";
+        CallIds ids =
+                StepReceipts.isToken(token) ? CallIds.ofRequest(saga.id(), call) : CallIds.ofRequestWithoutToken(call);
+        SagaBinding.stateOf(saga).set(new SagaWork(CallIdAllocator.digest(call), token, ids));
     }
 
-    /** Begins work that presents its receipts to a coordinator. It shares the token of a parent that has one, and otherwise has the given one. */
+    /**
+     * Begins the work of a saga method or a {@code Sagas.run}, which presents its receipts to a coordinator.
+     *
+     * @param token marks the steps of this work at the coordinator. If the parent has a token, that applies instead.
+     */
     static SagaWork beginInitiator(SagaContext saga, @Nullable SagaContext parent, String token) {
         String inherited = parent == null ? "" : of(parent).receipts.initiator();
         CallIds ids =
@@ -101,7 +118,7 @@ public final class SagaWork {
         return outgoingIds;
     }
 
-    /** Returns the modifiable set of the steps without a key that have run. */
+    /** Returns the modifiable set of the names of the steps without a key that have run, and so must not run again. */
     Set<String> unkeyedSteps() {
         return unkeyedSteps;
     }
@@ -120,14 +137,15 @@ public final class SagaWork {
         return ended;
     }
 
-    /** Notes a successful call. Only one that is known to have run a step replaces a step that has failed. */
-    synchronized void onApplied(boolean step) {
-        if (step) {
-            effects.add(CallEffect.APPLIED);
-            effects.remove(CallEffect.FAILED);
-        } else {
-            calledOthers = true;
-        }
+    /** Notes that a step has succeeded. It replaces any step that has failed before it. */
+    synchronized void onStepSucceeded() {
+        effects.add(CallEffect.APPLIED);
+        effects.remove(CallEffect.FAILED);
+    }
+
+    /** Notes a successful call that is not known to have run a step, and so cannot replace one that has failed. */
+    synchronized void onSuccessWithoutReceipt() {
+        hasSuccessWithoutReceipt = true;
     }
 
     /** Notes that a successful response stands for work that the SDK has rejected. */
@@ -141,11 +159,16 @@ public final class SagaWork {
 
     /** Adds or replaces the doubt about a call. A certain one stays until it is resolved. */
     synchronized void addDoubt(String id, Doubt doubt) {
-        boolean fits = doubts.size() < MAX_DOUBTS || doubts.containsKey(id);
-        doubts.merge(
-                fits ? id : "",
-                fits ? doubt : Doubt.Kind.TOO_MANY.of("it", MAX_DOUBTS, doubt.certain()),
-                (earlier, later) -> earlier.certain() && !later.certain() ? earlier : later);
+        if (doubts.size() < MAX_DOUBTS || doubts.containsKey(id)) {
+            doubts.merge(id, doubt, SagaWork::laterUnlessWeaker);
+        } else {
+            Doubt overflow = Doubt.Kind.TOO_MANY.about(Doubt.Subject.named("it"), MAX_DOUBTS);
+            doubts.merge(OVERFLOW_ID, overflow.certainIf(doubt.certain()), SagaWork::laterUnlessWeaker);
+        }
+    }
+
+    private static Doubt laterUnlessWeaker(Doubt earlier, Doubt later) {
+        return earlier.certain() && !later.certain() ? earlier : later;
     }
 
     synchronized boolean hasDoubt(String id) {
@@ -158,7 +181,8 @@ public final class SagaWork {
 
     /** Returns the doubts, with the certain ones first. */
     List<Doubt> doubts() {
-        // An abandoned task adds its doubts before it counts as finished.
+        // The tasks are read first. One that is being abandoned adds its doubts before it counts as finished, so the
+        // opposite order could miss it in both places.
         List<Doubt> all = new ArrayList<>();
         unfinished.forEach(task -> task.doubt(Doubt.Kind.NOT_AWAITED).ifPresent(all::add));
         synchronized (this) {
@@ -175,15 +199,16 @@ public final class SagaWork {
      * @param thrown whether the handler has thrown an exception
      */
     public String report(boolean error, boolean thrown) {
-        List<String> known = receipts.all();
+        List<String> known = receipts.all(); // Before the doubts, for the reason in StepReceipts.asHeader.
         Set<CallEffect> all = EnumSet.noneOf(CallEffect.class);
         doubts().forEach(doubt -> all.add(doubt.certain() ? CallEffect.UNCERTAIN : CallEffect.UNCONFIRMED));
         synchronized (this) {
             all.addAll(effects);
-            if (thrown && !error && effects.contains(CallEffect.APPLIED)) {
+            boolean statusHidesException = thrown && !error;
+            if (statusHidesException && effects.contains(CallEffect.APPLIED)) {
                 all.add(CallEffect.FAILED);
             }
-            if (calledOthers) {
+            if (hasSuccessWithoutReceipt) {
                 all.add(error || thrown ? CallEffect.UNCONFIRMED : CallEffect.APPLIED);
             }
         }

@@ -15,7 +15,7 @@ final class StepCall {
     final StepRecord row;
     final SagaWork work;
 
-    /** The ID by which the step finds its equivalents, if it can have any. See {@link CallIds}. */
+    /** The ID by which the step finds its earlier attempts in other nested sagas, or null. See {@link CallIds}. */
     final CallIdAllocator.@Nullable AssignedId lastingId;
 
     private boolean methodStarted;
@@ -57,7 +57,7 @@ final class StepCall {
         return committingIn;
     }
 
-    /** Returns whether the database has confirmed the commit (rule P14). */
+    /** Returns whether the database has confirmed the commit, so that a synchronous standby has it (rule P14). */
     boolean isCommitConfirmed() {
         return commitConfirmed;
     }
@@ -82,12 +82,12 @@ final class StepCall {
         }
     }
 
-    void addDoubt(Doubt.Kind kind, boolean certain) {
-        work.addDoubt(row.id(), kind.of(subjectOfDoubt(), certain));
+    void addDoubt(Doubt doubt) {
+        work.addDoubt(row.id(), doubt);
     }
 
-    String subjectOfDoubt() {
-        return "its step \"" + step.name() + "\"";
+    Doubt.Subject subjectOfDoubt() {
+        return Doubt.Subject.step(step.name());
     }
 
     /** Returns the subject of an error message. */

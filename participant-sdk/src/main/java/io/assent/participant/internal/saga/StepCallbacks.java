@@ -20,8 +20,12 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Handles the callbacks of a coordinator for the steps of this service. Each method first waits for a running step, and
- * does nothing if the step has no record.
+ * Handles the callbacks that a coordinator sends when a saga ends: it compensates a step, or only deletes its record. Each
+ * callback first waits for a running step, and does nothing if the step has no record.
+ *
+ * <p>{@link #compensate} calls the {@link Compensate} method through its bean's proxy, so that the method's own transaction
+ * and other advice apply. Inside that transaction, the advice {@link #claim} deletes the record. Only the attempt that has
+ * deleted it runs the method, so a repeated or concurrent callback cannot compensate a step twice.
  */
 public final class StepCallbacks {
 
@@ -56,14 +60,17 @@ public final class StepCallbacks {
 
         /** A data source to which the method has written outside its transaction. */
         @Nullable
-        String otherWrite;
+        String writtenOutside;
 
         Attempt(StepTable table, StepRecord step) {
             this.table = table;
             this.step = step;
         }
 
-        /** Runs again if the transaction restarts. Another instance can have been faster by then. */
+        /**
+         * Deletes the record. This runs again if the transaction restarts at another isolation level, and another instance
+         * can have deleted the record in between.
+         */
         void claimRecord() {
             if (table.claim(step.id())) {
                 claimed = true;
@@ -74,9 +81,16 @@ public final class StepCallbacks {
         }
     }
 
-    /** The step that a callback names. */
+    /** The step that a callback names, with the ID of its record. */
     public record Target(StepTable table, SagaContext saga, String id) {}
 
+    /**
+     * Creates the handler.
+     *
+     * @param catalog resolved when a step is compensated
+     * @param beans provides the beans that have the compensations
+     * @param callerContext restores the values that a step has stored from its thread, such as the tenant
+     */
     public StepCallbacks(
             Supplier<StepCatalog> catalog,
             BeanFactory beans,
@@ -112,14 +126,27 @@ public final class StepCallbacks {
         target.table().awaitCompensation(step.id());
         observer.beforeCompensation(step.step());
         Attempt attempt = new Attempt(target.table(), step);
+        run(attempt, compensation);
+        if (target.table().find(step.id()).isPresent()) {
+            throw new IllegalStateException("The compensation of the step \"" + step.step() + "\" returned without"
+                    + " committing. Remove any fallback or other advice that hides its failure or skips it.");
+        }
+        if (!attempt.confirmed) {
+            target.table().awaitReplication(); // For example, another instance has deleted the record.
+        }
+        observer.afterCompensation(step.step());
+    }
+
+    private void run(Attempt attempt, Compensation compensation) {
         ENTERING.set(attempt);
         try {
-            callerContext.runWith(step.argument(), () -> call(compensation, step));
+            callerContext.runWith(attempt.step.argument(), () -> callThroughProxy(compensation, attempt.step));
         } catch (RuntimeException e) {
-            String dataSource = attempt.otherWrite;
+            String dataSource = attempt.writtenOutside;
             if (dataSource == null || e instanceof PermanentActionException) {
                 throw explainSecurity(e);
             }
+            // The rollback has not undone that write, so an automatic retry would repeat it.
             throw new PermanentActionException(
                     "The compensation failed after writing to \"" + dataSource + "\" outside its transaction. Retry"
                             + " the step only if that write may be repeated. The failure was " + e,
@@ -127,14 +154,6 @@ public final class StepCallbacks {
         } finally {
             ENTERING.remove();
         }
-        if (target.table().find(step.id()).isPresent()) {
-            throw new IllegalStateException("The compensation of the step \"" + step.step() + "\" returned without"
-                    + " committing. Remove any fallback or other advice that hides its failure or skips it.");
-        }
-        if (!attempt.confirmed) {
-            target.table().awaitReplication(); // For example, another instance was faster.
-        }
-        observer.afterCompensation(step.step());
     }
 
     /** Spring Security is optional, so its exceptions are recognized by name. */
@@ -161,7 +180,7 @@ public final class StepCallbacks {
         return step;
     }
 
-    private void call(Compensation compensation, StepRecord step) {
+    private void callThroughProxy(Compensation compensation, StepRecord step) {
         @Nullable
         Object[] arguments = compensation.binding().read(CallerContext.argumentOf(step.argument()), step.result());
         Object bean = beans.getBean(compensation.source().bean());
@@ -190,7 +209,8 @@ public final class StepCallbacks {
         attempt.confirmed = false;
         try {
             return transaction.run(invocation, () -> {
-                WriteConfinement confinement = WriteConfinement.begin(dataSource -> attempt.otherWrite = dataSource);
+                WriteConfinement confinement =
+                        WriteConfinement.begin(dataSource -> attempt.writtenOutside = dataSource);
                 try (confinement) {
                     compensateIfClaimed(invocation, attempt);
                 }
@@ -211,17 +231,22 @@ public final class StepCallbacks {
         });
     }
 
-    /** Calls the compensation, and rolls it back unless it had its step's schema or selected that schema itself. */
+    /**
+     * Calls the compensation, and rolls it back unless it has run in the schema of its step. In the schema of another
+     * tenant, it would find none of the step's rows and report success. The method may select the schema by itself.
+     */
     private static void proceedInSchema(MethodInvocation invocation, StepTable table, StepRecord step)
             throws Throwable {
         String expected = step.schema();
-        String schema = table.currentSchema();
+        String schemaAtStart = table.currentSchema();
         MethodOutcomes.proceedAndRequireSuccess(invocation);
-        if (expected != null
-                && !schema.equals(expected)
-                && !table.currentSchema().equals(expected)) {
+        if (expected == null || schemaAtStart.equals(expected)) {
+            return;
+        }
+        if (!table.currentSchema().equals(expected)) {
             throw new PermanentActionException("The step \"" + step.step() + "\" ran in " + describe(expected)
-                    + ", but its compensation ran in " + describe(schema) + " and was rolled back. Undo and settle this"
+                    + ", but its compensation ran in " + describe(schemaAtStart)
+                    + " and was rolled back. Undo and settle this"
                     + " step manually, and declare an ActionContext bean that carries the tenant of later steps.");
         }
     }

@@ -12,17 +12,26 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /**
- * The receipts of the steps whose results have reached one context. An HTTP library or a proxy can hide a request, by
- * retrying it or following its redirect. Each attempt of a step therefore leaves two receipts at the coordinator, and
- * returns one with the response. That of a failure is random. That of a success is the same for all attempts on all
- * instances, because only one of them can commit. The coordinator closes a saga only with a receipt for every join.
+ * The receipts that one {@link SagaWork} has collected. A receipt shows that the result of a step has reached its caller.
+ * An HTTP library or a proxy can hide a result, by retrying the request or following its redirect.
  *
- * <p>A service without the SDK would not return receipts. It does not pass on the initiator's token either, so the steps
- * behind it leave none. This class is thread-safe.
+ * <ol>
+ *   <li>The initiator, which is a saga method or a {@code Sagas.run}, sends its <i>token</i> with each request.
+ *   <li>Each attempt of a step joins the saga with that token and two receipts. The receipt for a failure is random.
+ *       That for a success is the same for all attempts on all instances, because only one of them can commit.
+ *   <li>The step returns the receipt that matches its outcome, and the responses pass it back to the initiator.
+ *   <li>The coordinator closes the saga only if the initiator presents a receipt for every join with its token.
+ * </ol>
+ *
+ * <p>A service without the SDK would not return receipts. It does not pass on the token either, so the steps behind it
+ * leave none. Tokens and receipts both have eight hexadecimal digits. This class is thread-safe.
  */
 final class StepReceipts {
 
-    /** Twice the steps of a saga, which keeps a header below 3 KB. Losing a receipt can only cancel the saga. */
+    /**
+     * Twice the most steps that a saga can have, which keeps a header below 3 KB. Dropping a receipt at worst cancels the
+     * saga.
+     */
     private static final int LIMIT = 256;
 
     private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{8}");
@@ -35,7 +44,7 @@ final class StepReceipts {
         this.initiator = isToken(initiator) ? initiator : "";
     }
 
-    /** Returns a new receipt, or token of an initiator. */
+    /** Returns a random value, which serves as the token of an initiator or as the receipt for a failure. */
     static String newToken() {
         return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     }
@@ -54,7 +63,7 @@ final class StepReceipts {
         return initiator;
     }
 
-    /** Returns the participant data with which an attempt joins, possibly empty. */
+    /** Returns the text that an attempt with these receipts leaves at the coordinator. It is empty without a token. */
     String dataOf(String success, String failure) {
         return initiator.isEmpty() ? "" : String.join(" ", initiator, success, failure);
     }

@@ -9,20 +9,30 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of {@code assent_saga_step}.
+ * A row of {@code assent_saga_step}, which exists while a step that has committed can still be compensated.
+ *
+ * <p>The column {@code argument_json} holds three of the components. The first two lines are optional:
+ *
+ * <pre>
+ * !callId
+ * #schema, URL-encoded
+ * argument
+ * </pre>
  *
  * @param id a hash of the saga, the step's name and its key
- * @param call the ID of the request that ran a step without a key, or else the empty string
+ * @param saga the ID of the saga
+ * @param step the name of the step
+ * @param callId the ID of the request that ran a step without a key, or else the empty string
  * @param schema the schema in which the step ran, as {@link StepTable#currentSchema} returns it, or null if
  *     the record does not say
  * @param argument the text of {@link StepArguments}, preceded by the values of the caller's context
- * @param result the text of {@link StepResult}
+ * @param result the text of a {@link StoredResult}
  */
 record StepRecord(
         String id,
         String saga,
         String step,
-        String call,
+        String callId,
         @Nullable String schema,
         String argument,
         String result) {
@@ -40,30 +50,42 @@ record StepRecord(
     static StepRecord of(SagaContext saga, String step, String key, String argument) {
         // The ID and the name cannot contain a space, so different steps have different texts.
         String id = HexFormat.of().formatHex(Sha256.of(String.join(" ", saga.id(), step, key)));
-        String call = key.isEmpty() ? SagaWork.of(saga).callId() : "";
-        return new StepRecord(id, saga.id(), step, call, null, argument, NO_RESULT);
+        String callId = key.isEmpty() ? SagaWork.of(saga).callId() : "";
+        return new StepRecord(id, saga.id(), step, callId, null, argument, NO_RESULT);
     }
 
-    /** Returns the record of a row, whose argument is in the form of {@link #storedArgument}. */
-    static StepRecord read(String id, String saga, String step, String text, String result) {
-        String call = text.startsWith(CALL_MARK) ? text.substring(CALL_MARK.length(), text.indexOf('\n')) : "";
-        String stored = call.isEmpty() ? text : text.substring(text.indexOf('\n') + 1);
-        if (!stored.startsWith(SCHEMA_MARK)) {
-            return new StepRecord(id, saga, step, call, null, stored, result);
+    /** Returns the record of a row, given the text of its column {@code argument_json}. */
+    static StepRecord read(String id, String saga, String step, String storedArgument, String result) {
+        String rest = storedArgument;
+        String callId = "";
+        String schema = null;
+        if (rest.startsWith(CALL_MARK)) {
+            callId = firstLine(rest, CALL_MARK);
+            rest = afterFirstLine(rest);
         }
-        int end = stored.indexOf('\n');
-        String schema = URLDecoder.decode(stored.substring(SCHEMA_MARK.length(), end), StandardCharsets.UTF_8);
-        return new StepRecord(id, saga, step, call, schema, stored.substring(end + 1), result);
+        if (rest.startsWith(SCHEMA_MARK)) {
+            schema = URLDecoder.decode(firstLine(rest, SCHEMA_MARK), StandardCharsets.UTF_8);
+            rest = afterFirstLine(rest);
+        }
+        return new StepRecord(id, saga, step, callId, schema, rest, result);
     }
 
-    /** Returns the argument, preceded by lines with the ID of the request and the URL-encoded schema if it has them. */
+    private static String firstLine(String text, String mark) {
+        return text.substring(mark.length(), text.indexOf('\n'));
+    }
+
+    private static String afterFirstLine(String text) {
+        return text.substring(text.indexOf('\n') + 1);
+    }
+
+    /** Returns the text for the column {@code argument_json}. */
     String storedArgument() {
-        return (call.isEmpty() ? "" : CALL_MARK + call + "\n")
+        return (callId.isEmpty() ? "" : CALL_MARK + callId + "\n")
                 + (schema == null ? "" : SCHEMA_MARK + URLEncoder.encode(schema, StandardCharsets.UTF_8) + "\n")
                 + argument;
     }
 
     StepRecord inSchema(String name) {
-        return new StepRecord(id, saga, step, call, name, argument, result);
+        return new StepRecord(id, saga, step, callId, name, argument, result);
     }
 }

@@ -24,7 +24,10 @@ import org.springframework.transaction.UnexpectedRollbackException;
  */
 final class StepRecorder {
 
-    /** Rolls back the transaction of a step whose own row exists, or that of an equivalent step. */
+    /**
+     * Rolls back the transaction of a step that has already run. The row that shows this is either the step's own, or that
+     * of an {@link EquivalentStep}, which is an earlier attempt in another nested saga.
+     */
     static final class Repeated extends RuntimeException {
 
         final transient StepTable table;
@@ -76,10 +79,8 @@ final class StepRecorder {
             try (confinement) {
                 Object result = transaction.callWithRecord(
                         invocation, table, () -> insertAndJoin(call, table), () -> callMethod(call, invocation));
-                String stored = call.step.result().write(result, takesResult(call));
-                findUnseenChange(call, invocation, stored, JsonCodec::write).ifPresent(message -> {
-                    throw new IllegalStateException(message);
-                });
+                StoredResult stored = call.step.result().write(result, call.step.resultReader());
+                rejectUnseenChange(call, invocation, stored);
                 storeResult(call, table, stored);
                 transaction.afterFlush(
                         invocation, sessions.orm().get(), () -> updateResult(call, invocation, table, result, stored));
@@ -89,13 +90,16 @@ final class StepRecorder {
         });
     }
 
-    /** Runs again if the transaction restarts. The method has then begun, so it is too late for the stored result. */
+    /**
+     * Inserts the row and joins the saga, or throws {@link Repeated}. This runs again if the transaction restarts at another
+     * isolation level. The method has begun by then, so it is too late to return a stored result instead.
+     */
     private void insertAndJoin(StepCall call, StepTable table) {
         try {
             if (!table.insert(call.row.inSchema(table.currentSchema()))) {
                 throw new Repeated(table, call.row.id());
             }
-            join(call, table, call.receipt()).forEach(other -> requireNoRow(call, table, other));
+            join(call, table, call.receipt()).forEach(other -> requireNotRun(call, table, other));
         } catch (Repeated repeated) {
             throw call.hasMethodStarted()
                     ? new SagaException(
@@ -117,8 +121,11 @@ final class StepRecorder {
         return coordinators.join(call.saga, call.step.name(), table.linkOf(call.row), data);
     }
 
-    /** Ends the transaction if an equivalent step has committed. That step stays in its own nested saga. */
-    private static void requireNoRow(StepCall call, StepTable table, EquivalentStep other) {
+    /**
+     * Ends the transaction if an earlier attempt has committed the step in another nested saga. Its result can serve this
+     * call only if that saga has closed. While it is active, it could still be cancelled on its own.
+     */
+    private static void requireNotRun(StepCall call, StepTable table, EquivalentStep other) {
         if (table.lockIfAbsent(other.rowId())) {
             return;
         }
@@ -131,33 +138,36 @@ final class StepRecorder {
                 null);
     }
 
-    /** A step that tells its caller of a failure must not commit. */
+    /** Calls the method, and throws if it responds with an error, because a step that reports a failure must not commit. */
     private static @Nullable Object callMethod(StepCall call, MethodInvocation invocation) throws Throwable {
         call.beforeMethod();
-        Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
+        Predicate<@Nullable Object> respondedWithError = CurrentRequest.watchForError(invocation);
         Object result = MethodOutcomes.proceedAndRequireSuccess(invocation);
         if (CurrentRequest.isError(result)) {
             throw new Declined(result);
         }
-        // The result does not show this error, so a caller in the same service would take it for a success.
-        if (isError.test(result)) {
+        // The status comes from the servlet response or an annotation. The result does not show it, so
+        // a caller in the same service would take it for a success.
+        if (respondedWithError.test(result)) {
             throw new IllegalStateException(call + " set an error status and was rolled"
                     + " back, because its caller would consider it failed. Throw a ResponseStatusException instead.");
         }
         return result;
     }
 
-    private static boolean takesResult(StepCall call) {
-        return call.step.compensation().result() != null;
+    private static void rejectUnseenChange(StepCall call, MethodInvocation invocation, StoredResult result) {
+        findUnseenChange(call, invocation, result, JsonCodec::write).ifPresent(message -> {
+            throw new IllegalStateException(message);
+        });
     }
 
     /**
-     * Stores the versions and IDs that the flush has assigned. If it has changed an argument, that only causes a warning,
-     * because released programs have such steps, and may not need those values.
+     * Stores the result again, with the versions and IDs that the flush has assigned. If the flush has changed an argument,
+     * that causes only a warning, because existing applications have such steps, and may not need those values.
      */
     private void updateResult(
-            StepCall call, MethodInvocation invocation, StepTable table, @Nullable Object result, String stored) {
-        String flushed = call.step.result().rewrite(result, takesResult(call), stored);
+            StepCall call, MethodInvocation invocation, StepTable table, @Nullable Object result, StoredResult stored) {
+        StoredResult flushed = call.step.result().rewrite(result, call.step.resultReader(), stored);
         if (!flushed.equals(stored)) {
             storeResult(call, table, flushed);
         }
@@ -166,26 +176,30 @@ final class StepRecorder {
                         warn.about(call.step.name(), "A step received generated values when it flushed. {}", message));
     }
 
-    /** The compensation receives an argument as it was before the step, so it sees a change only in the result. */
+    /**
+     * Describes a change of an argument that the compensation would miss. It receives each argument as it was before the
+     * step, so it would not see an ID that the step has set, unless it also takes that argument as the result.
+     */
     private static Optional<String> findUnseenChange(
             StepCall call,
             MethodInvocation invocation,
-            String result,
+            StoredResult result,
             BiFunction<JsonCodec, @Nullable Object, String> writer) {
+        boolean takesResult = call.step.resultReader() == StepResult.Reader.COMPENSATION;
         return call.step
                 .arguments()
                 .findUnseenChange(
                         CallerContext.argumentOf(call.row.argument()),
                         invocation.getArguments(),
                         writer,
-                        json -> takesResult(call) && StepResult.hasValue(result, json))
+                        json -> takesResult && json.equals(result.value()))
                 .map(argument -> call + " changed its argument \"" + argument + "\", and its"
                         + " compensation would not see the change. Return the changed argument, and let the compensation"
                         + " read it from an additional last parameter. Otherwise, work on a copy.");
     }
 
-    private static void storeResult(StepCall call, StepTable table, String result) {
-        if (!table.setResult(call.row.id(), result)) {
+    private static void storeResult(StepCall call, StepTable table, StoredResult result) {
+        if (!table.setResult(call.row.id(), result.format())) {
             throw new UnexpectedRollbackException(call + " returned normally,"
                     + " but the database has rolled back its transaction, for example after a failed statement."
                     + " Let the exception propagate.");
@@ -203,6 +217,7 @@ final class StepRecorder {
         return found.getFirst();
     }
 
+    /** Rejects a write outside the step's transaction, unless the application has suspended the saga for it. */
     private static void rejectWrite(StepCall call, String dataSource) {
         if (SagaContext.current() != null) {
             throw new IllegalTransactionStateException(call + " writes to \"" + dataSource

@@ -11,26 +11,34 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The result of a step, as the step returns it or as its compensation takes it.
+ * Converts the result of a step to and from a {@link StoredResult}. An instance stands for one declared type: the step's
+ * return type, or the last parameter of a compensation that takes the result.
  *
- * <p>It is stored as JSON. For a {@link ResponseEntity}, that is the body, and it follows a line that consists of "^" and
- * a JSON object with the status and some headers. Each form can be read as the other one.
+ * <p>These can differ in whether they are a {@link ResponseEntity}. A stored entity can therefore be read as its body, and
+ * a plain value as an entity with status 200.
  *
  * @param value converts the result, or the body of an entity
+ * @param isEntity whether the declared type is {@code ResponseEntity}
  */
 record StepResult(JsonCodec value, boolean isEntity) {
 
-    private static final String ENTITY_MARK = "^";
     private static final String STATUS = "status";
-
-    /** Replaces a value that cannot be restored. No compensation takes it, so only a retry misses it. */
-    private static final String OMITTED = "";
 
     /** The headers that describe the result. Others, such as cookies, can belong to one exchange. */
     private static final List<String> HEADERS =
             List.of(HttpHeaders.LOCATION, HttpHeaders.CONTENT_TYPE, HttpHeaders.ETAG);
 
-    /** Returns the form of a result of the codec's type. */
+    /** Who reads a stored result. */
+    enum Reader {
+
+        /** The compensation takes it, so the step fails if its result cannot be restored. */
+        COMPENSATION,
+
+        /** Only a retry of the step receives it, so a result that cannot be restored is omitted. */
+        RETRY_ONLY
+    }
+
+    /** Returns the converter for results of the codec's type. */
     static StepResult of(JsonCodec declared) {
         return declared.type().hasRawClass(ResponseEntity.class)
                 ? new StepResult(
@@ -45,76 +53,74 @@ record StepResult(JsonCodec value, boolean isEntity) {
         return !value.type().isJavaLangObject();
     }
 
-    /** Returns whether a stored result, or the body of a stored entity, is this JSON. */
-    static boolean hasValue(String stored, String json) {
-        return json.equals(stored.startsWith(ENTITY_MARK) ? stored.substring(stored.indexOf('\n') + 1) : stored);
+    StoredResult write(@Nullable Object result, Reader reader) {
+        return switch (reader) {
+            case COMPENSATION -> writeWith(result, value::write);
+            case RETRY_ONLY ->
+                writeWith(result, body -> value.writeIfRestorable(body).orElse(StoredResult.OMITTED));
+        };
     }
 
     /**
-     * Returns the text to store.
-     *
-     * @param taken whether the compensation takes the result, which must then be restorable
+     * Writes the result again after the flush has added generated values, such as IDs and timestamps. The application
+     * has not chosen those, so they are stored as exactly as JSON allows, instead of failing the step.
      */
-    String write(@Nullable Object result, boolean taken) {
-        return write(
-                result,
-                body -> taken
-                        ? value.write(body)
-                        : value.writeIfRestorable(body).orElse(OMITTED));
-    }
-
-    /** Returns the text to store once the flush has added generated values, which must not fail the step. */
-    String rewrite(@Nullable Object result, boolean taken, String stored) {
+    StoredResult rewrite(@Nullable Object result, Reader reader, StoredResult beforeFlush) {
         try {
-            return hasValue(stored, OMITTED) ? stored : write(result, value::writeApproximately);
+            return beforeFlush.isOmitted() ? beforeFlush : writeWith(result, value::writeApproximately);
         } catch (IllegalArgumentException e) {
-            if (taken) {
+            if (reader == Reader.COMPENSATION) {
                 throw e; // The earlier text may lack the IDs that the compensation needs.
             }
-            return write(result, false);
+            return write(result, Reader.RETRY_ONLY);
         }
     }
 
-    private String write(@Nullable Object result, Function<@Nullable Object, String> writer) {
-        if (!(result instanceof ResponseEntity<?> entity)) {
-            return writer.apply(result);
-        }
+    private StoredResult writeWith(@Nullable Object result, Function<@Nullable Object, String> toJson) {
+        return result instanceof ResponseEntity<?> entity
+                ? new StoredResult(writeHead(entity), toJson.apply(entity.getBody()))
+                : new StoredResult(null, toJson.apply(result));
+    }
+
+    private String writeHead(ResponseEntity<?> entity) {
         ObjectNode head = value.json()
                 .createObjectNode()
                 .put(STATUS, entity.getStatusCode().value());
         for (String name : HEADERS) {
             Optional.ofNullable(entity.getHeaders().getFirst(name)).ifPresent(text -> head.put(name, text));
         }
-        return ENTITY_MARK + value.json().writeValueAsString(head) + "\n" + writer.apply(entity.getBody());
+        return value.json().writeValueAsString(head);
     }
 
+    /** Returns the result in the text of a {@link StoredResult}, as the declared type. */
     @Nullable
-    Object read(String stored) {
-        if (!stored.startsWith(ENTITY_MARK)) {
-            Object result = readValue(stored);
-            return isEntity ? ResponseEntity.ok(result) : result;
-        }
-        int end = stored.indexOf('\n');
-        Object body = readValue(stored.substring(end + 1));
+    Object read(String text) {
+        StoredResult stored = StoredResult.parse(text);
+        Object body = readValue(stored);
         if (!isEntity) {
             return body;
         }
-        JsonNode head = value.json().readTree(stored.substring(ENTITY_MARK.length(), end));
+        String head = stored.entityHead();
+        return head == null ? ResponseEntity.ok(body) : readHead(head).body(body);
+    }
+
+    private ResponseEntity.BodyBuilder readHead(String json) {
+        JsonNode head = value.json().readTree(json);
         ResponseEntity.BodyBuilder entity =
                 ResponseEntity.status(head.get(STATUS).asInt());
         HEADERS.stream()
                 .filter(head::has)
                 .forEach(name -> entity.header(name, head.get(name).asString()));
-        return entity.body(body);
+        return entity;
     }
 
-    private @Nullable Object readValue(String json) {
-        if (json.equals(OMITTED)) {
+    private @Nullable Object readValue(StoredResult stored) {
+        if (stored.isOmitted()) {
             throw new IllegalStateException(
                     value.description() + " was not stored, because it cannot be read back from JSON as "
                             + value.type().toCanonical()
                             + ". Declare and return a record whose components have exact types, so that later calls can be repeated.");
         }
-        return value.read(json);
+        return value.read(stored.value());
     }
 }

@@ -52,6 +52,12 @@ public final class StepRunner {
     private final StepRecorder recorder;
     private final MethodCache<Declaration> declarations;
 
+    /**
+     * What the annotations of a step's method declare.
+     *
+     * @param ownTransaction whether it has {@code REQUIRES_NEW}
+     * @param outside what happens to a call without a saga
+     */
     private record Declaration(Step step, boolean ownTransaction, BranchOutside outside) {}
 
     /** Creates the runner for a service with one table in each of its databases. */
@@ -85,11 +91,10 @@ public final class StepRunner {
 
     /** The advice outside the method's transaction. */
     public @Nullable Object enter(MethodInvocation invocation) throws Throwable {
-        if (SagaContext.current() == null
-                && declarations.get(invocation).outside() == BranchOutside.LOCAL
-                && !LraClient.hasCallerWithUnsentSaga()) {
+        if (runsAsOrdinaryMethod(invocation)) {
             return invocation.proceed();
         }
+        // In an after-commit callback, Spring still has the ended transaction bound to the thread.
         SagaContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
         try (suspended) {
             StepCall call = newCall(invocation);
@@ -103,6 +108,7 @@ public final class StepRunner {
             if (saga != null) {
                 SagaWork.of(saga).add(CallEffect.FAILED);
             }
+            // These two exceptions have only served to roll back the transaction.
             if (failure instanceof Declined declined) {
                 return declined.response;
             }
@@ -110,6 +116,13 @@ public final class StepRunner {
             MistakenDisconnects.record(thrown);
             throw thrown;
         }
+    }
+
+    /** A step with {@code outside = LOCAL} serves callers without a saga, but not one that has failed to send its own. */
+    private boolean runsAsOrdinaryMethod(MethodInvocation invocation) {
+        return SagaContext.current() == null
+                && declarations.get(invocation).outside() == BranchOutside.LOCAL
+                && !LraClient.hasCallerWithUnsentSaga();
     }
 
     /** The advice inside the method's transaction. It ignores a call without a saga. */
@@ -164,45 +177,55 @@ public final class StepRunner {
         return key;
     }
 
+    /** Proceeds through the transaction advice to {@link #record}, and notes the outcome in the saga's work. */
     private @Nullable Object run(StepCall call, MethodInvocation invocation) throws Throwable {
         String name = call.step.name();
         ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
         observer.entered(call.saga);
         observer.beforeStep(name);
         // The task collects the calls that the method makes, which a rollback does not undo.
-        SagaTask inner = SagaTask.beginOptional(call.saga, "the step " + name);
+        SagaTask innerCalls = SagaTask.beginOptional(call.saga, "the step " + name);
         Object result;
-        SagaContext.Scope bound = inner.context().bind();
+        SagaContext.Scope bound = innerCalls.context().bind();
         try (bound) {
             result = invocation.proceed();
-            if (!call.hasMethodStarted()) {
-                throw new IllegalStateException(call + " was skipped by other advice, so"
-                        + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
-            }
-            StepTable table = call.committingIn();
-            if (table == null) {
-                throw new UnexpectedRollbackException(call + " has rolled back, but other advice has hidden its"
-                        + " exception. Exclude the method from that advice, or make the advice rethrow.");
-            }
+            StepTable table = requireCommitted(call);
             observer.afterStep(name);
             confirmCommit(call, table);
         } catch (Repeated repeated) {
             result = storedResult(call, invocation, repeated.table, repeated.rowId);
         } catch (RuntimeException | Error failure) {
             call.allowRetry();
-            addDoubts(call, inner, failure);
+            addDoubts(call, innerCalls, failure);
             throw failure;
         }
         TrackedCall.addSuccess(
                 call.saga,
                 call.row.id(),
                 call.subjectOfDoubt(),
-                true,
+                TrackedCall.Success.WITH_RECEIPT,
                 () -> call.work.unkeyedSteps().remove(name));
         return result;
     }
 
-    /** Gives a committed step the receipt of its success, once a synchronous standby has its row (rule P14). */
+    /** Returns the table in which the step has committed. Other advice can return normally although it has not. */
+    private static StepTable requireCommitted(StepCall call) {
+        if (!call.hasMethodStarted()) {
+            throw new IllegalStateException(call + " was skipped by other advice, so"
+                    + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
+        }
+        StepTable table = call.committingIn();
+        if (table == null) {
+            throw new UnexpectedRollbackException(call + " has rolled back, but other advice has hidden its"
+                    + " exception. Exclude the method from that advice, or make the advice rethrow.");
+        }
+        return table;
+    }
+
+    /**
+     * Gives a committed step the receipt of its success, once a synchronous standby has its row (rule P14). A failover
+     * could otherwise lose a step that the saga counts on.
+     */
     private void confirmCommit(StepCall call, StepTable table) {
         if (!call.isCommitConfirmed()) {
             sessions.releaseConnections(); // The confirming write takes another connection.
@@ -212,11 +235,14 @@ public final class StepRunner {
     }
 
     /** Adds a doubt if a failed step has left an effect, through a call that it made or through its own commit. */
-    private void addDoubts(StepCall call, SagaTask inner, Throwable failure) {
-        inner.doubt(Doubt.Kind.TASK_FAILED)
-                .ifPresent(lost -> call.addDoubt(Doubt.Kind.FAILED_AFTER_CALL, lost.certain()));
+    private void addDoubts(StepCall call, SagaTask innerCalls, Throwable failure) {
+        Doubt.Subject step = call.subjectOfDoubt();
+        innerCalls
+                .doubt(Doubt.Kind.TASK_FAILED)
+                .ifPresent(lost ->
+                        call.addDoubt(Doubt.Kind.FAILED_AFTER_CALL.about(step).certainIf(lost.certain())));
         if (mayHaveCommitted(call, failure)) {
-            call.addDoubt(Doubt.Kind.FAILED_AFTER_COMMIT, true);
+            call.addDoubt(Doubt.Kind.FAILED_AFTER_COMMIT.about(step).asCertain());
         }
     }
 
@@ -235,7 +261,11 @@ public final class StepRunner {
         }
     }
 
-    /** Returns the stored result of a step that has already run. */
+    /**
+     * Returns the stored result of a step that has already run.
+     *
+     * @param rowId the ID of the call's own row, or of the row of an earlier attempt in another nested saga
+     */
     private @Nullable Object storedResult(StepCall call, MethodInvocation invocation, StepTable table, String rowId) {
         Step step = call.step;
         sessions.releaseConnections(); // Reading the record takes another connection.
@@ -243,7 +273,7 @@ public final class StepRunner {
                 .orElseThrow(() -> new SagaEndedException(call + " comes too late, because the saga has ended."));
         requireRetry(call, invocation, stored);
         table.awaitReplication();
-        // A step that has found the row of an equivalent has joined already.
+        // A call that meets its own row has not joined yet. It learns of any other row only by joining.
         if (rowId.equals(call.row.id())) {
             recorder.joinAsCommitted(call, table);
         }
@@ -263,15 +293,21 @@ public final class StepRunner {
     /** Throws if the call is meant to run the step a second time, instead of retrying the stored call. */
     private static void requireRetry(StepCall call, MethodInvocation invocation, StepRecord stored) {
         Step step = call.step;
-        boolean same = step.arguments().isSame(CallerContext.argumentOf(stored.argument()), invocation.getArguments());
-        boolean secondCall = step.key() == null
-                && (call.work.unkeyedSteps().contains(step.name())
-                        || !stored.call().equals(call.row.call()));
-        if (!same || secondCall) {
+        boolean sameArguments =
+                step.arguments().isSame(CallerContext.argumentOf(stored.argument()), invocation.getArguments());
+        boolean secondCall = step.key() == null && isSecondCall(call, stored);
+        if (!sameArguments || secondCall) {
             throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga ("
                     + call.saga + ")"
-                    + (same ? "" : ", with a different argument") + ". To run it several times, give @SagaStep a key"
+                    + (sameArguments ? "" : ", with a different argument")
+                    + ". To run it several times, give @SagaStep a key"
                     + " that differs for each call.");
         }
+    }
+
+    /** A call of a step without a key is no retry if this work has already run the step, or another request has. */
+    private static boolean isSecondCall(StepCall call, StepRecord stored) {
+        return call.work.unkeyedSteps().contains(call.step.name())
+                || !stored.callId().equals(call.row.callId());
     }
 }

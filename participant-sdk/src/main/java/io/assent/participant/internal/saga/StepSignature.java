@@ -1,39 +1,30 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.saga.StepArguments.StoredParameter;
-import io.assent.participant.internal.saga.StepCatalog.BeanMethod;
+import io.assent.participant.internal.saga.StepArguments.Form;
 import io.assent.participant.internal.value.JsonCodec;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
 import java.util.List;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.GenericTypeResolver;
-import org.springframework.core.annotation.AnnotatedMethod;
-import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The parameters and the result of a step or a compensation. Matching the two decides which values the step stores, and
- * which of them each parameter of the compensation receives.
+ * The parameters and the result of a step or a compensation, each with the codec for its declared type. {@link
+ * SignatureMatcher} pairs the signature of a step with that of its compensation.
+ *
+ * @param step the name of the step
  */
 record StepSignature(BeanMethod source, String step, List<StoredParameter> parameters, StepResult result) {
 
-    /** The types of the objects that Spring MVC provides to a controller. Most are in optional libraries. */
-    private static final Pattern INFRASTRUCTURE = Pattern.compile(
-            "jakarta\\.servlet\\..*|java\\.security\\.Principal"
-                    + "|java\\.io\\.(InputStream|Reader)|org\\.springframework\\.((web|ui|validation|security)\\..*|http\\.HttpHeaders)");
-
-    /** The annotations of values that can be credentials, or differ between a request and its retry. */
-    private static final Pattern REQUEST_METADATA =
-            Pattern.compile("org\\.springframework\\..*\\.(RequestHeader|CookieValue"
-                    + "|RequestAttribute|SessionAttribute|AuthenticationPrincipal|CurrentSecurityContext)");
-
-    /** What a compensation takes. The result, if any, is its last parameter. */
+    /**
+     * The stored values that a compensation takes.
+     *
+     * @param result reads the step's result for the last parameter, or null if the compensation does not take it
+     */
     record Binding(StepArguments arguments, @Nullable StepResult result) {
 
         /** Returns the arguments of the compensation. */
@@ -47,9 +38,6 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
             return all;
         }
     }
-
-    /** What a step stores, and what its compensation takes. */
-    record Match(StepArguments stored, Binding binding) {}
 
     static StepSignature of(BeanMethod source, String step, JsonMapper json) {
         Parameter[] declared = source.method().getParameters();
@@ -77,129 +65,34 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
         return new JsonCodec(json, json.constructType(type), description);
     }
 
-    /**
-     * Matches this step with its compensation: by position if the step has one value and the compensation takes it
-     * first, and otherwise by name.
-     *
-     * @throws StartupRefusedException if a parameter of the compensation has no value, or could mean several
-     */
-    Match match(StepSignature compensation) {
-        List<StoredParameter> taken = compensation.parameters;
-        List<StoredParameter> stored = parameters.stream()
-                .filter(value -> !INFRASTRUCTURE
-                        .matcher(value.parameter().getType().getName())
-                        .matches())
-                .filter(value -> !isRequestMetadata(value) || contains(taken, value))
-                .toList();
-        List<StoredParameter> single = parameters.size() == 1 ? parameters : stored;
-        boolean byPosition = single.size() == 1
-                && (taken.size() == 1 || taken.size() == 2)
-                && taken.getFirst().hasTypeOf(single.getFirst())
-                && (parameters.size() == 1 || contains(single, taken.getFirst()));
-        Match match = byPosition
-                ? new Match(new StepArguments(single, false), compensation.bind(false, taken.size() == 2))
-                : new Match(
-                        byName(stored, taken),
-                        compensation.bind(true, !taken.isEmpty() && !contains(stored, taken.getLast())));
-        requireStorable(match.stored());
-        compensation.requireStorable(match.binding().arguments());
-        requireFit(compensation, match);
-        return match;
+    /** Binds this compensation to the step's only argument, and a second parameter to the result. */
+    Binding bindByPosition() {
+        return bind(Form.SINGLE_VALUE, parameters.size() == 2);
     }
 
-    private static StepArguments byName(List<StoredParameter> stored, List<StoredParameter> taken) {
-        return new StepArguments(
-                stored.stream()
-                        .map(value -> contains(taken, value) ? value : value.forComparison())
-                        .toList(),
-                true);
+    /** Returns whether this compensation has room for exactly one argument and an optional result. */
+    boolean canBindByPosition() {
+        return parameters.size() == 1 || parameters.size() == 2;
+    }
+
+    /**
+     * Binds this compensation to the step's arguments of the same names. A last parameter that names none of them receives
+     * the result.
+     */
+    Binding bindByName(Predicate<StoredParameter> isArgument) {
+        return bind(Form.BY_NAME, !parameters.isEmpty() && !isArgument.test(parameters.getLast()));
     }
 
     /** Binds this compensation to the stored arguments of a step that the application no longer has. */
     Binding bindTo(String stored) {
-        if (!StepArguments.hasNames(stored) && (parameters.size() == 1 || parameters.size() == 2)) {
-            return bind(false, parameters.size() == 2);
-        }
-        return bind(true, !parameters.isEmpty() && !parameters.getLast().isIn(stored));
+        return !StepArguments.hasNames(stored) && canBindByPosition()
+                ? bindByPosition()
+                : bindByName(parameter -> parameter.isIn(stored));
     }
 
-    private Binding bind(boolean byName, boolean takesResult) {
+    private Binding bind(Form form, boolean takesResult) {
         return new Binding(
-                new StepArguments(parameters.subList(0, parameters.size() - (takesResult ? 1 : 0)), byName),
+                new StepArguments(parameters.subList(0, parameters.size() - (takesResult ? 1 : 0)), form),
                 takesResult ? StepResult.of(parameters.getLast().codec()) : null);
-    }
-
-    /** As in Spring MVC, the annotation can be on the method of an interface. */
-    private boolean isRequestMetadata(StoredParameter value) {
-        return MergedAnnotations.from(new AnnotatedMethod(source.method())
-                        .getMethodParameters()[value.index()].getParameterAnnotations())
-                .stream()
-                .anyMatch(annotation ->
-                        REQUEST_METADATA.matcher(annotation.getType().getName()).matches());
-    }
-
-    private static boolean contains(List<StoredParameter> values, StoredParameter wanted) {
-        return values.stream().anyMatch(value -> value.name().equals(wanted.name()));
-    }
-
-    private void requireStorable(StepArguments arguments) {
-        for (StoredParameter value : arguments.values()) {
-            if (value.codec().type().isJavaLangObject()) {
-                throw source.unusable(
-                        "does not declare the type of its argument", "Replace Object with the exact type.");
-            }
-            if (arguments.byName() && !value.parameter().isNamePresent()) {
-                throw source.unusable(
-                        "has no parameter names, under which its values are stored", "Compile with -parameters.");
-            }
-        }
-        if (!result.isEntity() && !result.hasDeclaredType()) {
-            throw source.unusable("does not declare the type of its result", "Replace Object with the exact type.");
-        }
-    }
-
-    private void requireFit(StepSignature compensation, Match match) {
-        List<StoredParameter> stored = match.stored().values();
-        List<StoredParameter> named =
-                match.stored().byName() ? match.binding().arguments().values() : stored;
-        for (StoredParameter taken : named) {
-            if (stored.stream().noneMatch(value -> value.name().equals(taken.name()) && value.hasTypeOf(taken))) {
-                throw misfit(compensation, taken, stored);
-            }
-        }
-        StepResult takenResult = match.binding().result();
-        if (takenResult == null) {
-            return;
-        }
-        StoredParameter last = compensation.parameters.getLast();
-        if (!result.hasDeclaredType()
-                || !takenResult.value().type().equals(result.value().type())) {
-            throw misfit(compensation, last, stored);
-        }
-        for (StoredParameter value : stored) {
-            // A misspelled name must not silently receive the result.
-            if (value.hasTypeOf(last) && !contains(named, value)) {
-                throw compensation.source.unusable(
-                        "has the parameter \"" + last.name() + "\", which could mean the result of the step \"" + step
-                                + "\" or its argument \"" + value.name() + "\"",
-                        "Rename it to \"" + value.name()
-                                + "\", or add that parameter before it to receive the result.");
-            }
-        }
-    }
-
-    private StartupRefusedException misfit(
-            StepSignature compensation, StoredParameter taken, List<StoredParameter> stored) {
-        String available = stored.stream()
-                .map(value -> value.codec().type().toCanonical() + " " + value.name())
-                .collect(Collectors.joining(", ", "(", ")"));
-        return compensation.source.unusable(
-                "does not take the types and names of the step \"" + step + "\" in its parameter \"" + taken.name()
-                        + "\"",
-                "Declare any of the parameters " + available
-                        + (result.hasDeclaredType()
-                                ? ", optionally followed by the result, of type "
-                                        + result.value().type().toCanonical() + " and with another name."
-                                : ". To take the result too, declare the body's type in the step's ResponseEntity."));
     }
 }

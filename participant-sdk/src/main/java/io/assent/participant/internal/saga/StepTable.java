@@ -30,12 +30,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * The table {@code assent_saga_step} in one participant's database.
+ * The table {@code assent_saga_step} in one participant's database. A step inserts its {@link StepRecord row} in its own
+ * transaction, and its compensation deletes the row in the same way. The row therefore shows whether the step has
+ * committed and is not yet compensated.
  *
- * <p>A step inserts its row before it joins the saga. By the time a callback for that step arrives, its row is therefore
- * committed, locked by the running step, or gone. A callback that sees no row inserts the same key, which waits for a
- * running step. A step that begins later cannot join, so no tombstone is needed. A step that restarts its transaction at
- * another isolation level releases its row meanwhile, and therefore inserts it and joins again.
+ * <p>A callback must not overtake its step, or it would find nothing to compensate, and the step would commit afterwards.
+ * A step therefore inserts its row before it joins the saga. When a callback arrives, the row is committed, locked by the
+ * running step, or gone. A callback that sees no row inserts the same key, which waits for a running step. A step that
+ * begins later cannot join the ended saga, so the callback need not leave a row behind to block it.
+ *
+ * <p>A step that restarts its transaction at another isolation level releases its row meanwhile, and therefore inserts
+ * it and joins again.
  */
 public final class StepTable {
 
@@ -65,10 +70,15 @@ public final class StepTable {
     private final String insert;
     private final String delete;
 
-    /** See {@link BuiltInDialect#updatesByUpsert}. It returns an empty name if the row was missing. */
+    /** Stores a result on a database that {@link BuiltInDialect#updatesByUpsert}, and returns the step's name. */
     private final String upsertResult;
 
-    /** Creates the access. Coordinators send this participant's callbacks to URLs below the endpoint. */
+    /**
+     * Creates the access to the table.
+     *
+     * @param participant the ID of the participant
+     * @param endpoint the URL below which coordinators send this participant's callbacks
+     */
     public StepTable(String participant, Supplier<String> endpoint, SqlAccess database) {
         this.participant = participant;
         this.endpoint = endpoint;
@@ -118,25 +128,23 @@ public final class StepTable {
      * if its row exists, and the transaction must then end.
      */
     boolean lockIfAbsent(String id) {
+        // The key stays locked after the deletion, and the transaction commits no row.
         return insert(placeholder(id)) && claim(id);
     }
 
+    /** Returns a row that only occupies its key. It is never committed. */
     private static StepRecord placeholder(String id) {
         return new StepRecord(id, "", "", "", null, "", "");
     }
 
-    /** Stores the result in the thread's transaction. Returns false if the database has rolled that back, and the transaction must then end. */
+    /**
+     * Stores the result in the thread's transaction. Returns false if the database has already rolled back that
+     * transaction, and with it the row. The transaction must then end.
+     */
     boolean setResult(String id, String result) {
         try {
             if (BuiltInDialect.of(database.dialect()).updatesByUpsert()) {
-                Connection connection = connection();
-                String[] values = values(new StepRecord(id, "", "", "", null, "", result));
-                Scope exempt = DruidFilters.exempt();
-                try (exempt) {
-                    return Sql.text(connection, upsertResult, values)
-                            .filter(step -> !step.isEmpty())
-                            .isPresent();
-                }
+                return setResultByUpsert(id, result);
             }
             return execute("UPDATE " + table + " SET result_json = ? WHERE step_id = ?", result, id) > 0;
         } catch (SQLException e) {
@@ -144,6 +152,18 @@ public final class StepTable {
                 return false;
             }
             throw translate(e);
+        }
+    }
+
+    /** If the row is missing, the upsert inserts one without a name, which shows that. */
+    private boolean setResultByUpsert(String id, String result) throws SQLException {
+        Connection connection = connection();
+        String[] values = values(new StepRecord(id, "", "", "", null, "", result));
+        Scope exempt = DruidFilters.exempt();
+        try (exempt) {
+            return Sql.text(connection, upsertResult, values)
+                    .filter(stepName -> !stepName.isEmpty())
+                    .isPresent();
         }
     }
 
@@ -157,7 +177,9 @@ public final class StepTable {
             String schema = connection.getSchema();
             String name = Objects.toString(schema == null ? connection.getCatalog() : schema, "");
             String quote = connection.getMetaData().getIdentifierQuoteString().strip();
-            return List.of(name + ".", quote + name + quote + ".").contains(database.tablePrefix()) ? "" : name;
+            boolean isSchemaOfTable =
+                    List.of(name + ".", quote + name + quote + ".").contains(database.tablePrefix());
+            return isSchemaOfTable ? "" : name;
         });
     }
 
@@ -176,7 +198,8 @@ public final class StepTable {
     }
 
     /**
-     * Returns the row once its step has ended, or empty if the step has rolled back or has been dealt with.
+     * Returns the row once its step has ended, or empty if the step has rolled back or a callback has deleted the row.
+     * A query does not see the row of a running step, so this waits for one by trying to insert the same key.
      *
      * @throws StillRunning if the step is still running
      */
@@ -201,7 +224,11 @@ public final class StepTable {
         probe("An earlier attempt of the compensation is still running.", delete, id);
     }
 
-    /** Runs a statement with a lock timeout and rolls it back. */
+    /**
+     * Waits for the lock of a row, by running a statement with a lock timeout and rolling it back.
+     *
+     * @param ifLocked the message of the {@link StillRunning} that is thrown after the timeout
+     */
     private void probe(String ifLocked, String statement, String... values) {
         try {
             database.transactions().run(connection -> {
@@ -219,18 +246,19 @@ public final class StepTable {
 
     /** Deletes the row in a transaction of its own. */
     void delete(String id) {
-        if (translating(() -> database.transactions().run(connection -> Sql.execute(connection, delete, id))) == 0) {
-            awaitReplication();
+        int deleted = translating(() -> database.transactions().run(connection -> Sql.execute(connection, delete, id)));
+        if (deleted == 0) {
+            awaitReplication(); // Another callback has deleted it, perhaps only on the primary so far.
         }
     }
 
     /**
-     * Runs the action if the database confirms the commit of the thread's transaction. A caller whose action has not
-     * run must call {@link #awaitReplication} before it reports that commit.
+     * Runs the action if the database confirms the commit of the thread's transaction, which means that a synchronous
+     * standby has it too. If the action has not run, call {@link #awaitReplication} before reporting that commit.
      */
     void onConfirmedCommit(Runnable action) {
         if (TransactionContext.current() != null) {
-            action.run(); // The branch applies rule P14 before it reports its commit.
+            action.run(); // The branch of a distributed transaction waits for the standby by itself.
         } else if (TransactionSynchronizationManager.isSynchronizationActive()) {
             Connection connection = connection();
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {

@@ -14,16 +14,22 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
- * The subscription to one operator of a reactive chain in a saga. It is a {@link SagaTask} for the requests upstream. A
- * failure loses all of them, and a cancellation those since the last signal. A fallback further down, as in {@code
- * onErrorResume}, {@code timeout} or a circuit breaker, therefore cannot hide a step that has succeeded.
+ * Detects that a Reactor chain in a saga discards the result of a {@code WebClient} request. A fallback, as in {@code
+ * onErrorResume}, {@code timeout} or a circuit breaker, could otherwise hide a step that has succeeded.
+ *
+ * <p>A global hook places one of these subscribers behind each operator that is assembled in a saga. It passes all
+ * signals on, and has a {@link SagaTask} that collects the requests upstream. An error loses the results of all those
+ * requests, and a cancellation loses the results since the last signal.
  */
 public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSubscription<Object> {
 
-    /** Set while this thread runs a chain of a saga. Operators such as {@code flatMap} and {@code defer} assemble others. */
-    private static final ThreadLocal<@Nullable Boolean> FOR_SAGA = new ThreadLocal<>();
+    /**
+     * Set while this thread runs a chain of a saga. Operators such as {@code flatMap} and {@code defer} assemble further
+     * chains at that time, which the hook must observe although the thread may have no saga.
+     */
+    private static final ThreadLocal<@Nullable Boolean> IN_SAGA_CHAIN = new ThreadLocal<>();
 
-    private static final Function<? super Publisher<Object>, ? extends Publisher<Object>> LIFT =
+    private static final Function<? super Publisher<Object>, ? extends Publisher<Object>> ADD_SUBSCRIBER =
             Operators.<Object, Object>liftPublisher((operator, downstream) -> {
                 SagaContext saga = downstream.currentContext().getOrDefault(SagaContext.class, null);
                 return saga == null ? downstream : new SubscriptionTask(downstream, saga);
@@ -39,7 +45,7 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
 
     private SubscriptionTask(CoreSubscriber<Object> downstream, SagaContext saga) {
         this.downstream = downstream;
-        this.task = SagaTask.beginUnattended(saga, "a reactive chain");
+        this.task = SagaTask.beginShared(saga, "a reactive chain");
         this.context = downstream.currentContext().put(SagaContext.class, task.context());
     }
 
@@ -52,7 +58,10 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
         }
     }
 
-    /** Adds a saga to the context of a subscription. An inner one keeps the task of the operator that has started it. */
+    /**
+     * Adds a saga to the Reactor context of a subscription. A context that already has this saga stays as it is, because
+     * its entry leads to the task of the operator that has started the subscription.
+     */
     public static Context withSaga(Context outer, @Nullable SagaContext saga) {
         SagaContext known = outer.getOrDefault(SagaContext.class, null);
         return saga == null || (known != null && known.url().equals(saga.url()))
@@ -62,16 +71,16 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
 
     /** Observes an operator that is assembled in a saga. A {@link Callable} has no operators upstream. */
     private static Publisher<Object> observe(Publisher<Object> operator) {
-        return isInSaga() && !(operator instanceof Callable) ? LIFT.apply(operator) : operator;
+        return isInSaga() && !(operator instanceof Callable) ? ADD_SUBSCRIBER.apply(operator) : operator;
     }
 
     /** Decorates the work that a chain passes to a scheduler, so that the operators which it assembles are observed. */
     private static Runnable onSchedule(Runnable work) {
-        return isInSaga() ? () -> runForSaga(work) : work;
+        return isInSaga() ? () -> runInSagaChain(work) : work;
     }
 
     private static boolean isInSaga() {
-        return SagaContext.current() != null || FOR_SAGA.get() != null;
+        return SagaContext.current() != null || IN_SAGA_CHAIN.get() != null;
     }
 
     @Override
@@ -103,16 +112,16 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
 
     private void signal(Runnable delivery) {
         task.onDelivery();
-        runForSaga(delivery);
+        runInSagaChain(delivery);
     }
 
-    private static void runForSaga(Runnable work) {
-        Boolean before = FOR_SAGA.get();
-        FOR_SAGA.set(true);
+    private static void runInSagaChain(Runnable work) {
+        Boolean before = IN_SAGA_CHAIN.get();
+        IN_SAGA_CHAIN.set(true);
         try {
             work.run();
         } finally {
-            FOR_SAGA.set(before);
+            IN_SAGA_CHAIN.set(before);
         }
     }
 
@@ -127,7 +136,10 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
         upstream.cancel();
     }
 
-    /** Fusion would bypass the signals. Operators nevertheless cast their subscription, so this one is an empty queue. */
+    /**
+     * Refuses operator fusion, which would bypass the signals. This class is nevertheless an (empty) queue, because
+     * fuseable operators cast their subscription to one.
+     */
     @Override
     public int requestFusion(int mode) {
         return Fuseable.NONE;

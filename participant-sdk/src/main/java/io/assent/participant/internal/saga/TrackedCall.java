@@ -1,30 +1,49 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.internal.saga.Doubt.Subject;
 import io.assent.participant.saga.SagaContext;
 import java.util.Optional;
 
 /**
- * A request, step or nested saga whose result can be lost on the way to the application. That makes it a doubt of its
- * {@link SagaWork} if it is in effect or still in progress, and lets an equal call count as its retry. This class is
- * thread-safe.
+ * A request, step or nested saga whose result can still be lost on its way to the application, as when a circuit breaker
+ * gives up or a response cannot be read. The {@link SagaTask tasks} that enclose the call report such a loss.
+ *
+ * <p>A call that has had an effect then becomes a {@link Doubt} of its {@link SagaWork}, and a call in progress remains
+ * one. In both cases, the next equal call counts as its retry. This class is thread-safe.
  */
 final class TrackedCall {
 
     private final SagaWork work;
     private final String id;
-    private final String subject;
+    private final Subject subject;
     private final Runnable allowRetry;
     private State state = State.IN_PROGRESS;
-    private boolean step;
+    private Success success = Success.WITHOUT_RECEIPT;
 
     private enum State {
         IN_PROGRESS,
+
+        /** The call has succeeded, and has had an effect or may have had one. */
         APPLIED,
-        WITHOUT_EFFECT,
+
+        /** The call has ended in another way, so the loss of its result changes nothing. */
+        NOTHING_TO_LOSE,
+
+        /** The application does not receive the result. */
         LOST
     }
 
-    private TrackedCall(SagaContext saga, String id, String subject, Runnable allowRetry) {
+    /** What is known about the effect of a successful call. */
+    enum Success {
+
+        /** A step is in effect, so the loss of the result is a certain doubt. */
+        WITH_RECEIPT,
+
+        /** The call may have reached a participant that has no receipts, or none at all. */
+        WITHOUT_RECEIPT
+    }
+
+    private TrackedCall(SagaContext saga, String id, Subject subject, Runnable allowRetry) {
         this.work = SagaWork.of(saga);
         this.id = id;
         this.subject = subject;
@@ -35,19 +54,18 @@ final class TrackedCall {
      * Adds a call in progress to the context's tasks.
      *
      * @param id the ID of the call's doubt
-     * @param subject the start of the description of a doubt, such as "its request POST /rooms"
      * @param allowRetry lets an equal call count as a retry
      */
-    static TrackedCall begin(SagaContext saga, String id, String subject, Runnable allowRetry) {
+    static TrackedCall begin(SagaContext saga, String id, Subject subject, Runnable allowRetry) {
         TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
         SagaTask.add(saga, call);
         return call;
     }
 
     /** Adds a call that has succeeded to the context's work and tasks. It resolves the doubt about earlier attempts. */
-    static void addSuccess(SagaContext saga, String id, String subject, boolean step, Runnable allowRetry) {
+    static void addSuccess(SagaContext saga, String id, Subject subject, Success success, Runnable allowRetry) {
         TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
-        call.onApplied(step);
+        call.onApplied(success);
         SagaTask.add(saga, call);
         call.resolveDoubtUnlessLost();
     }
@@ -61,24 +79,26 @@ final class TrackedCall {
     /** Ends the call by running the handler of its outcome. Does nothing if the call has ended or is lost. */
     synchronized void end(Runnable handler) {
         if (state == State.IN_PROGRESS) {
-            state = State.WITHOUT_EFFECT;
+            state = State.NOTHING_TO_LOSE; // Unless the handler calls onApplied.
             handler.run();
         }
     }
 
-    /**
-     * Notes that the call has succeeded.
-     *
-     * @param step whether it has returned the receipt of a step. If not, it may have reached a participant without any.
-     */
-    synchronized void onApplied(boolean step) {
+    synchronized void onApplied(Success success) {
         this.state = State.APPLIED;
-        this.step = step;
-        work.onApplied(step);
+        this.success = success;
+        if (success == Success.WITH_RECEIPT) {
+            work.onStepSucceeded();
+        } else {
+            work.onSuccessWithoutReceipt();
+        }
     }
 
+    /** Returns the doubt that the loss of the result would cause, or empty if the call has not succeeded. */
     synchronized Optional<Doubt> doubtIfApplied(Doubt.Kind kind, String detail) {
-        return state == State.APPLIED ? Optional.of(kind.of(subject, detail, step)) : Optional.empty();
+        return state == State.APPLIED
+                ? Optional.of(kind.about(subject, detail).certainIf(success == Success.WITH_RECEIPT))
+                : Optional.empty();
     }
 
     /** Notes that the application does not receive the result. A call in progress keeps the doubt of its start. */
@@ -88,13 +108,5 @@ final class TrackedCall {
             state = State.LOST;
             allowRetry.run();
         }
-    }
-
-    Doubt describe(Doubt.Kind kind) {
-        return kind.of(subject, false);
-    }
-
-    void addDoubt(Doubt.Kind kind, Object detail, boolean certain) {
-        work.addDoubt(id, kind.of(subject, detail, certain));
     }
 }

@@ -28,7 +28,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
     private static final String RESPONSE = MutedResponse.class.getName();
 
     private final SagaEndpoint endpoint;
-    private final AtomicBoolean bypassed = new AtomicBoolean();
+    private final AtomicBoolean bypassLogged = new AtomicBoolean();
 
     public CallbackFilter(SagaEndpoint endpoint) {
         this.endpoint = endpoint;
@@ -45,7 +45,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         if (!endpoint.hasCredentials(request)) {
-            // The default status would report a success for a filter that does not pass the request on.
+            // If a filter neither passes the request on nor sets a status, the default of 200 would report a success.
             response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
             chain.doFilter(request, response);
             return;
@@ -57,16 +57,20 @@ public final class CallbackFilter extends OncePerRequestFilter {
             return;
         }
         int status = response.getStatus();
-        if (status >= 500 || status == 408 || status == 429 || response.containsHeader(HttpHeaders.RETRY_AFTER)) {
+        if (mayBeTemporary(status, response)) {
             response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
             response.getWriter().write("A servlet filter of the application responded with status " + status + ".");
             return;
         }
-        if (!bypassed.getAndSet(true)) {
+        if (!bypassLogged.getAndSet(true)) {
             LOG.info("Saga callbacks bypass the application's filters, because one rejects them: status={}", status);
         }
         response.reset();
         endpoint.service(request, response);
+    }
+
+    private static boolean mayBeTemporary(int status, HttpServletResponse rejection) {
+        return status >= 500 || status == 408 || status == 429 || rejection.containsHeader(HttpHeaders.RETRY_AFTER);
     }
 
     /** Prevents a forward to a login or error page, after which the container would close the response. */
@@ -82,7 +86,10 @@ public final class CallbackFilter extends OncePerRequestFilter {
         }
     }
 
-    /** Keeps the status and discards the body until the request has reached the endpoint. */
+    /**
+     * Records the status, but sends nothing until the request has reached the endpoint. A filter's rejection can then
+     * still be replaced.
+     */
     private static final class MutedResponse extends InterceptedResponse {
 
         private boolean reached;

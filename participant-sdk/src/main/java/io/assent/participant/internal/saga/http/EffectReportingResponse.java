@@ -12,7 +12,10 @@ import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
-/** A response wrapper that reports the work of a request in a saga in the header {@value SagaCall#EFFECTS_HEADER}. */
+/**
+ * Adds the header {@value SagaCall#EFFECTS_HEADER} to the response of a request in a saga, just before the response is
+ * sent. The header tells the caller which steps the request has run, which the status alone does not show.
+ */
 final class EffectReportingResponse extends InterceptedResponse {
 
     /** The request attribute that holds the wrapper. */
@@ -38,14 +41,14 @@ final class EffectReportingResponse extends InterceptedResponse {
     protected boolean beforeSending(int status) {
         boolean handlerFailed =
                 RejectedWork.handlerFailure(request) != null && !SafeMethods.contains(request.getMethod());
-        if (handlerFailed
-                && status < SC_BAD_REQUEST
-                && RejectedWork.escaped(request).isPresent()) {
+        boolean statusHidesFailure = handlerFailed && status < SC_BAD_REQUEST;
+        if (statusHidesFailure && RejectedWork.escaped(request).isPresent()) {
             SagaWork.of(saga).onHiddenRejection();
         }
         String effects = SagaWork.of(saga).report(status >= SC_BAD_REQUEST, handlerFailed);
         setHeader(SagaCall.EFFECTS_HEADER, tag == null ? effects : effects + ", " + tag.toToken());
         if (!effects.equals(SagaCall.NO_EFFECTS)) {
+            // A cache would replay these effects to a request that has run no step.
             setHeader(HttpHeaders.CACHE_CONTROL, "no-store");
         }
         return true;

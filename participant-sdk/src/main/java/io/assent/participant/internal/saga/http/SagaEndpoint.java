@@ -21,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -37,8 +38,6 @@ import org.springframework.http.HttpStatus;
 public final class SagaEndpoint extends HttpServlet {
 
     private static final String PARENT_HEADER = "Long-Running-Action-Parent";
-    private static final Pattern LINK =
-            Pattern.compile("/([\\w.-]{1,64})/([\\w.-]{1,64})/([0-9a-f]{64})/(compensate|complete|forget)");
     private static final int MAX_REQUESTS = 64;
     private static final int MAX_ERROR_LENGTH = 500;
     private static final Logger LOG = LoggerFactory.getLogger(SagaEndpoint.class);
@@ -55,6 +54,28 @@ public final class SagaEndpoint extends HttpServlet {
 
     private record Answer(HttpStatus status, String text) {}
 
+    /**
+     * The path of a callback.
+     *
+     * @param relation {@code compensate} if the saga is cancelled, {@code complete} if it closes, or {@code forget} once
+     *     it can no longer be cancelled
+     */
+    private record CallbackPath(String participantId, String stepName, String rowId, String relation) {
+
+        private static final Pattern FORMAT =
+                Pattern.compile("/([\\w.-]{1,64})/([\\w.-]{1,64})/([0-9a-f]{64})/(compensate|complete|forget)");
+
+        static @Nullable CallbackPath of(HttpServletRequest request) {
+            Matcher path = FORMAT.matcher(Objects.toString(request.getPathInfo(), ""));
+            return path.matches() ? new CallbackPath(path.group(1), path.group(2), path.group(3), path.group(4)) : null;
+        }
+
+        String httpMethod() {
+            return relation.equals("forget") ? "DELETE" : "PUT";
+        }
+    }
+
+    /** Creates the endpoint for the participants of this service, one for each of its databases. */
     public SagaEndpoint(StepCallbacks callbacks, List<Participant> participants) {
         this.callbacks = callbacks;
         this.participants = participants.stream()
@@ -79,15 +100,15 @@ public final class SagaEndpoint extends HttpServlet {
 
     /** Returns whether the request has valid credentials for the participant in its URL. */
     boolean hasCredentials(HttpServletRequest request) {
-        Matcher link = LINK.matcher(Objects.toString(request.getPathInfo(), ""));
-        Participant participant = link.matches() ? participants.get(link.group(1)) : null;
+        CallbackPath path = CallbackPath.of(request);
+        Participant participant = path == null ? null : participants.get(path.participantId());
         return participant != null && participant.access().hasCredentials(request);
     }
 
     private Answer answer(HttpServletRequest request) {
-        Matcher link = LINK.matcher(Objects.toString(request.getPathInfo(), ""));
-        Participant participant = link.matches() ? participants.get(link.group(1)) : null;
-        if (participant == null) {
+        CallbackPath path = CallbackPath.of(request);
+        Participant participant = path == null ? null : participants.get(path.participantId());
+        if (path == null || participant == null) {
             // Another service may have taken over the address, and must not report the step as compensated.
             return new Answer(
                     HttpStatus.NOT_FOUND, "This service does not have the participant or callback in the URL.");
@@ -95,48 +116,56 @@ public final class SagaEndpoint extends HttpServlet {
         if (!participant.access().isCoordinator(request)) {
             return new Answer(HttpStatus.UNAUTHORIZED, participant.access().requirement());
         }
-        String relation = link.group(4);
-        String method = relation.equals("forget") ? "DELETE" : "PUT";
+        String method = path.httpMethod();
         String saga = request.getHeader(SagaContext.HEADER);
         if (saga == null || !request.getMethod().equals(method)) {
             return new Answer(
                     HttpStatus.BAD_REQUEST, "Send " + method + " with the header " + SagaContext.HEADER + ".");
         }
+        return runIfAdmitted(path, () -> {
+            StepCallbacks.Target target =
+                    new StepCallbacks.Target(participant.table(), SagaContext.of(saga), path.rowId());
+            if (path.relation().equals("compensate")) {
+                callbacks.compensate(target);
+            } else if (path.relation().equals("forget") || !isNested(request, saga)) {
+                callbacks.release(target);
+            }
+        });
+    }
+
+    /** A nested saga that has closed is compensated if its parent is cancelled, so its records stay until forget. */
+    private static boolean isNested(HttpServletRequest request, String sagaUrl) {
+        return request.getHeader(PARENT_HEADER) != null || sagaUrl.contains("ParentLRA=");
+    }
+
+    /** Runs a callback outside any saga, unless too many are running or one for the same step is. */
+    private Answer runIfAdmitted(CallbackPath path, Runnable callback) {
         if (!permits.tryAcquire()) {
             return new Answer(HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent callbacks. Retry later.");
         }
-        String step = link.group(1) + "/" + link.group(3);
+        String step = path.participantId() + "/" + path.rowId();
         if (!running.add(step)) {
             permits.release();
             return new Answer(HttpStatus.SERVICE_UNAVAILABLE, "An earlier callback for this step is still running.");
         }
         SagaContext.Scope suspended = SagaContext.suspend();
         try (suspended) {
-            boolean nested = request.getHeader(PARENT_HEADER) != null || saga.contains("ParentLRA=");
-            handle(
-                    new StepCallbacks.Target(participant.table(), SagaContext.of(saga), link.group(3)),
-                    relation,
-                    nested);
+            callback.run();
             return new Answer(HttpStatus.OK, "");
         } catch (PermanentActionException e) {
-            LOG.error("A compensation has failed permanently and needs an operator: step={}", link.group(2), e);
+            LOG.error("A compensation has failed permanently and needs an operator: step={}", path.stepName(), e);
             return new Answer(HttpStatus.CONFLICT, describe(e));
         } catch (RuntimeException e) {
             LOG.atLevel(e instanceof StepTable.StillRunning ? Level.DEBUG : Level.WARN)
-                    .log("A saga callback failed and will be retried: step={} callback={}", link.group(2), relation, e);
+                    .log(
+                            "A saga callback failed and will be retried: step={} callback={}",
+                            path.stepName(),
+                            path.relation(),
+                            e);
             return new Answer(HttpStatus.INTERNAL_SERVER_ERROR, describe(e));
         } finally {
             running.remove(step);
             permits.release();
-        }
-    }
-
-    /** A nested saga that has closed is compensated if its parent is cancelled, so its records stay until forget. */
-    private void handle(StepCallbacks.Target target, String relation, boolean nested) {
-        if (relation.equals("compensate")) {
-            callbacks.compensate(target);
-        } else if (relation.equals("forget") || !nested) {
-            callbacks.release(target);
         }
     }
 

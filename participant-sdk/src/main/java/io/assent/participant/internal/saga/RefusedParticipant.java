@@ -1,0 +1,73 @@
+package io.assent.participant.internal.saga;
+
+import java.util.List;
+
+/**
+ * A participant because of which a coordinator has refused to close a saga, or to accept the receipts of a run. The
+ * coordinator sends only the participant's {@code compensate} URL. This class turns that into a certain {@link Doubt},
+ * which tells the application why its saga is cancelled.
+ *
+ * @param url the participant's URL. For a step, it omits the ID of the row and the name of the callback.
+ * @param isStep whether it is a step of Assent's SDK or clients. Other participants, such as Quarkus, have no receipts.
+ */
+record RefusedParticipant(String url, boolean isStep) {
+
+    static RefusedParticipant of(String compensateUrl) {
+        String link = compensateUrl.strip();
+        String url = link.replaceFirst("/[0-9a-f]{64}/compensate$", "");
+        return new RefusedParticipant(url, !url.equals(link));
+    }
+
+    /**
+     * Explains that no receipt accounts for this participant.
+     *
+     * @param doubts the calls that may have reached it
+     */
+    Doubt explainMissingReceipt(List<Doubt> doubts) {
+        if (doubts.isEmpty()) {
+            return Doubt.certainOf(
+                    "the result of the step " + url + " has not reached it",
+                    "Its service must finish the step before it responds, and the response must reach the saga with"
+                            + " the header " + SagaCall.EFFECTS_HEADER + " and without a redirect."
+                            + " Calls of Sagas.run with equal requests must not overlap.");
+        }
+        Doubt call = likeliestCause(doubts);
+        return isStep
+                ? Doubt.certainOf(call.cause() + ", and the step " + url + " may be in effect", call.remedy())
+                : call.asUnverifiable("the participant " + url + ", which has no receipts, may have executed it");
+    }
+
+    /** Prefers a request to the participant's host. */
+    private Doubt likeliestCause(List<Doubt> doubts) {
+        String origin = url.replaceFirst("^(\\w+://[^/]+).*", "$1/");
+        return doubts.stream()
+                .filter(doubt -> doubt.requestUrl().contains(origin))
+                .findFirst()
+                .orElse(doubts.getFirst());
+    }
+
+    /** Explains the same for a saga with an idempotency key, in which an earlier execution may have run the step. */
+    Doubt explainMissingReceiptWithKey(List<Doubt> doubts) {
+        if (!isStep) {
+            return Doubt.certainOf(
+                    "it has an idempotency key, and the participant " + url + " has no receipts",
+                    "A repeated call could run that participant twice. Remove the key, or make the work a step of"
+                            + " Assent's SDK or clients.");
+        }
+        return doubts.isEmpty()
+                ? Doubt.certainOf(
+                        "this execution has not received the result of the step " + url,
+                        "If an earlier call with the idempotency key has run that step, repeat the call, which starts a"
+                                + " new saga. Otherwise, the step must finish before its service responds, and the"
+                                + " headers Assent-* must pass in both directions.")
+                : explainMissingReceipt(doubts);
+    }
+
+    /** Explains that this step duplicates one of a {@code Sagas.run} that has succeeded. */
+    Doubt explainSurplus() {
+        return Doubt.certainOf(
+                "the step " + url + " may have run twice, once for a Sagas.run that has not succeeded",
+                "Repeat failed work before you close the saga. If a request arrived after its repetition, raise the"
+                        + " client's timeout.");
+    }
+}

@@ -1,0 +1,101 @@
+package io.assent.participant.internal.saga;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.internal.value.ValueHashes;
+import java.lang.reflect.Parameter;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * One parameter in {@link StepArguments}, and its properties in the stored JSON object.
+ *
+ * <p>An argument that the compensation takes is stored under the parameter's name. Any other argument only distinguishes
+ * a retry from another call, and may be a password, so only its {@link ValueHashes} are stored. They have other names,
+ * so that no later compensation can mistake them for the value:
+ *
+ * <ul>
+ *   <li>{@code name#} is a salt, a dot and the digest. The oldest records have no salt.
+ *   <li>{@code name##} is the fingerprint. Records of release 0.0.9 and earlier lack it.
+ * </ul>
+ *
+ * @param index the position among the parameters of the method
+ * @param onlyCompared whether the compensation does not take the argument
+ */
+record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean onlyCompared) {
+
+    private static final String DIGEST_SUFFIX = "#";
+    private static final String FINGERPRINT_SUFFIX = "##";
+
+    String name() {
+        return parameter.getName();
+    }
+
+    StoredParameter forComparison() {
+        return new StoredParameter(index, parameter, codec, true);
+    }
+
+    boolean hasTypeOf(StoredParameter other) {
+        return codec.type().equals(other.codec.type());
+    }
+
+    /** Returns whether one of the others has this parameter's name. */
+    boolean isNamedIn(List<StoredParameter> others) {
+        return others.stream().anyMatch(other -> other.name().equals(name()));
+    }
+
+    /** Returns whether the stored arguments include this one, or its hashes. */
+    boolean isIn(String stored) {
+        return valueIn(stored).isPresent() || isHashedIn(stored);
+    }
+
+    /** Returns the JSON of this argument, if the stored arguments include its value. */
+    Optional<String> valueIn(String stored) {
+        return findProperty(stored, "");
+    }
+
+    boolean isHashedIn(String stored) {
+        return findProperty(stored, DIGEST_SUFFIX).isPresent();
+    }
+
+    /** Returns the JSON of the stored property with this parameter's name or one of its aliases, and the suffix. */
+    private Optional<String> findProperty(String stored, String suffix) {
+        JsonNode object = codec.json().readTree(StepArguments.withoutMark(stored));
+        JsonAlias aliases = parameter.getAnnotation(JsonAlias.class);
+        return Stream.concat(Stream.of(name()), aliases == null ? Stream.empty() : Stream.of(aliases.value()))
+                .map(name -> name + suffix)
+                .filter(object::has)
+                .findFirst()
+                .map(name -> object.get(name).toString());
+    }
+
+    /** Returns the part of a JSON object that stores the argument. */
+    String toProperties(@Nullable Object argument) {
+        if (!onlyCompared) {
+            return property("", codec.write(argument));
+        }
+        ValueHashes hashes = new ValueHashes(codec, UUID.randomUUID() + ".");
+        return property(DIGEST_SUFFIX, '"' + hashes.salt() + hashes.digest(argument) + '"') + ","
+                + property(FINGERPRINT_SUFFIX, codec.json().writeValueAsString(hashes.fingerprint(argument)));
+    }
+
+    private String property(String suffix, String json) {
+        return codec.json().writeValueAsString(name() + suffix) + ":" + json;
+    }
+
+    /** Returns whether the argument has the stored hashes, or empty if the stored arguments have no hashes of it. */
+    Optional<Boolean> compareHashes(String stored, @Nullable Object argument) {
+        return findProperty(stored, DIGEST_SUFFIX).map(json -> {
+            String saltedDigest = codec.json().readValue(json, String.class);
+            String salt = saltedDigest.substring(0, saltedDigest.indexOf('.') + 1);
+            ValueHashes hashes = new ValueHashes(codec, salt);
+            return findProperty(stored, FINGERPRINT_SUFFIX)
+                    .map(array -> hashes.matches(List.of(codec.json().readValue(array, String[].class)), argument))
+                    .orElseGet(() -> saltedDigest.equals(salt + hashes.earlierDigest(argument)));
+        });
+    }
+}
