@@ -41,11 +41,11 @@ final class BatchChannel {
     private final PendingAcknowledgements acknowledgements;
 
     /**
-     * Runs at most one sender and one timer. Uses platform threads, because callers that pin their carriers could
+     * Runs the senders and one timer. Uses platform threads, because callers that pin their carriers could
      * starve a virtual one.
      */
-    private final ScheduledThreadPoolExecutor threads =
-            new ScheduledThreadPoolExecutor(2, BackgroundThreads.platform("assent-batches"));
+    private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
+            BatchCollector.MAX_SENDERS + 1, BackgroundThreads.platform("assent-batches"));
 
     private volatile long noBatchesUntil;
     private volatile long noInlineCommitsUntil;
@@ -165,7 +165,7 @@ final class BatchChannel {
         }
     }
 
-    /** Sends batches in sequence, each after the coordinator has confirmed receipt of the previous one. */
+    /** The work of one sender: sends batches in sequence, each after the coordinator has confirmed receipt of the previous one. */
     private void sendCollected() {
         for (List<PendingRequest> requests = collector.next(); !requests.isEmpty(); requests = collector.next()) {
             long since = System.nanoTime();
@@ -187,7 +187,10 @@ final class BatchChannel {
                             .<BatchRequest.@Nullable Item>map(PendingRequest::item)
                             .toList(),
                     acknowledged.isEmpty() ? null : acknowledged);
-            CompletableFuture<?> body = http.post(url, WireJson.MAPPER.writeValueAsBytes(batch), head -> {
+            byte[] json = WireJson.MAPPER.writeValueAsBytes(batch);
+            long since = System.nanoTime();
+            CompletableFuture<?> body = http.post(url, json, head -> {
+                collector.recordRoundTrip(System.nanoTime() - since);
                 suspendIfUnsupported(head.statusCode(), requests);
                 return reader.forStatus(head.statusCode());
             });

@@ -10,21 +10,31 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Queues the requests for one coordinator and decides when they form a batch. Each calling thread has at most one
- * request queued. Many callers may add requests, and one sender at a time takes them.
+ * request queued. Many callers may add requests, and a few senders take them.
  *
  * <p>A batch is sent once it holds the requests of half the callers, so that one half is processed while the other
- * accumulates. The sender lingers no longer than recent batches took to arrive. That time is short for an idle
+ * accumulates. A sender lingers no longer than recent batches took to arrive. That time is short for an idle
  * coordinator and longer for a busy one, which benefits most from batching.
+ *
+ * <p>Each sender has one batch in flight. A distant coordinator gets several senders, because a request would otherwise
+ * wait a round trip for the batch of other transactions, while its own transaction holds locks. A nearby coordinator
+ * gets one, whose larger batches cost less CPU time.
  */
 final class BatchCollector {
 
     /** Up to this many concurrent requests are sent individually. */
     private static final int BATCHING_THRESHOLD = 4;
+
+    static final int MAX_SENDERS = 4;
+
+    /** A further sender is allowed for each such part of the round trip. */
+    private static final long ROUND_TRIP_PER_SENDER_NANOS = Duration.ofMillis(1).toNanos();
 
     private static final long MAX_LINGER_NANOS = Duration.ofMillis(10).toNanos();
 
@@ -37,10 +47,15 @@ final class BatchCollector {
     private final Condition filled = lock.newCondition();
     private final Queue<PendingRequest> completions = new ArrayDeque<>();
     private final Queue<PendingRequest> begins = new ArrayDeque<>();
-    private boolean sending;
+    private int senders;
 
-    /** Accessed only by the sender. */
+    /** Whether a sender is about to take the queued requests. */
+    private boolean collecting;
+
     private long lingerNanos;
+
+    /** The shortest round trip so far, which measures the network and not the load, or zero before the first. */
+    private final AtomicLong roundTripNanos = new AtomicLong();
 
     /**
      * A request that awaits its response. An empty response means that it must be resent individually.
@@ -66,7 +81,7 @@ final class BatchCollector {
         callers.decrementAndGet();
     }
 
-    /** Queues a request. Returns true if no sender is running, in which case the caller must start one. */
+    /** Queues a request. Returns true if the caller must start a sender. */
     boolean add(PendingRequest request) {
         lock.lock();
         try {
@@ -74,9 +89,12 @@ final class BatchCollector {
             if (isFilled()) {
                 filled.signal();
             }
-            boolean first = !sending;
-            sending = true;
-            return first;
+            if (collecting || senders >= allowedSenders()) {
+                return false;
+            }
+            senders++;
+            collecting = true;
+            return true;
         } finally {
             lock.unlock();
         }
@@ -99,13 +117,16 @@ final class BatchCollector {
     List<PendingRequest> next() {
         lock.lock();
         try {
+            collecting = true;
             linger();
+            collecting = false;
             List<PendingRequest> batch = new ArrayList<>();
             while (batch.size() < BatchRequest.MAX_SIZE && size() > 0) {
                 batch.add(completions.isEmpty() ? begins.remove() : completions.remove());
             }
-            sending = !batch.isEmpty();
-            if (sending) {
+            if (batch.isEmpty()) {
+                senders--;
+            } else {
                 peak.set(callers.get());
             }
             return batch;
@@ -114,9 +135,23 @@ final class BatchCollector {
         }
     }
 
-    /** Records how long a batch took to reach the coordinator. */
+    /** Records how long a sender was busy with a batch. */
     void recordLatency(long nanos) {
-        lingerNanos += (Math.min(nanos, MAX_LINGER_NANOS) - lingerNanos) / 8;
+        lock.lock();
+        try {
+            lingerNanos += (Math.min(nanos, MAX_LINGER_NANOS) - lingerNanos) / 8;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Records how long the coordinator took to confirm the receipt of any batch. */
+    void recordRoundTrip(long nanos) {
+        roundTripNanos.updateAndGet(shortest -> shortest == 0 ? nanos : Math.min(shortest, nanos));
+    }
+
+    private long allowedSenders() {
+        return Math.min(MAX_SENDERS, 1 + roundTripNanos.get() / ROUND_TRIP_PER_SENDER_NANOS);
     }
 
     private void linger() {

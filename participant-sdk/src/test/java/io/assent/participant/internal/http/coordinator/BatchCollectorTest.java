@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how queued requests to a coordinator are grouped into batches. */
 class BatchCollectorTest {
@@ -56,6 +58,40 @@ class BatchCollectorTest {
         assertThat(queue.next()).hasSize(1);
         assertThat(queue.next()).isEmpty();
         assertThat(queue.add(begin())).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"300, 1", "2100, 3", "80000, 4"})
+    void batchesInFlightGrowWithTheRoundTripUpToALimit(long roundTripMicros, int allowed) {
+        queue.recordRoundTrip(roundTripMicros * 1_000);
+
+        for (int inFlight = 0; inFlight < allowed; inFlight++) {
+            assertThat(queue.add(begin())).isTrue();
+            assertThat(queue.next()).hasSize(1);
+        }
+
+        assertThat(queue.add(begin())).isFalse();
+        assertThat(queue.next()).hasSize(1);
+    }
+
+    @Test
+    void slowResponsesOfANearbyCoordinatorAllowNoFurtherSender() {
+        queue.recordRoundTrip(Duration.ofMillis(50).toNanos());
+        queue.recordRoundTrip(300_000);
+        queue.recordRoundTrip(Duration.ofMillis(50).toNanos());
+        queue.add(begin());
+        queue.next();
+
+        assertThat(queue.add(begin())).isFalse();
+    }
+
+    @Test
+    void requestsJoinTheBatchOfASenderThatHasYetToTakeIt() {
+        queue.recordRoundTrip(Duration.ofMillis(50).toNanos());
+
+        assertThat(queue.add(begin())).isTrue();
+        assertThat(queue.add(begin())).isFalse();
+        assertThat(queue.next()).hasSize(2);
     }
 
     @Test
