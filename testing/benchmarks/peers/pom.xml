@@ -91,23 +91,6 @@
             <artifactId>yasson</artifactId>
             <version>3.0.3</version>
         </dependency>
-
-        <!-- The same JDBC drivers as in the sample bank. -->
-        <dependency>
-            <groupId>com.h2database</groupId>
-            <artifactId>h2</artifactId>
-            <version>2.4.240</version>
-        </dependency>
-        <dependency>
-            <groupId>org.mariadb.jdbc</groupId>
-            <artifactId>mariadb-java-client</artifactId>
-            <version>3.5.10</version>
-        </dependency>
-        <dependency>
-            <groupId>org.postgresql</groupId>
-            <artifactId>postgresql</artifactId>
-            <version>42.7.14</version>
-        </dependency>
     </dependencies>
 
     <build>
@@ -120,7 +103,6 @@
                 <version>3.15.0</version>
                 <configuration>
                     <excludes>
-                        <exclude>**/LraServer.java</exclude>
                         <exclude>**/Seata*.java</exclude>
                     </excludes>
                 </configuration>

@@ -33,7 +33,7 @@
             <artifactId>httpclient</artifactId>
             <version>4.5.14</version>
         </dependency>
-        <!-- The default format of the undo log. -->
+        <!-- Reads the cluster's metadata in Raft mode. -->
         <dependency>
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-databind</artifactId>

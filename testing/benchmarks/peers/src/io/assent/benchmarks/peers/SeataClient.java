@@ -3,7 +3,6 @@ package io.assent.benchmarks.peers;
 import io.seata.core.context.RootContext;
 import io.seata.integration.http.JakartaTransactionPropagationInterceptor;
 import io.seata.rm.RMClient;
-import io.seata.rm.datasource.DataSourceProxy;
 import io.seata.rm.datasource.xa.DataSourceProxyXA;
 import io.seata.tm.TMClient;
 import io.seata.tm.api.GlobalTransaction;
@@ -22,7 +21,7 @@ import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
- * Adds Seata to a bank, in the mode that {@code seata.mode} names. Seata's starter predates Spring Boot 4, so this
+ * Adds Seata's XA mode to a bank. Seata's starter predates Spring Boot 4, so this
  * class installs the same parts through Seata's API: the data source proxy, a global transaction around a transfer or
  * an order, and the header that carries its ID.
  */
@@ -35,14 +34,13 @@ public class SeataClient implements WebMvcConfigurer {
     @Bean
     static BeanPostProcessor seataDataSourceProxy(Environment environment) {
         String application = environment.getRequiredProperty("spring.application.name");
-        boolean xa = environment.getRequiredProperty("seata.mode").equals("XA");
         TMClient.init(application, GROUP);
         RMClient.init(application, GROUP);
         return new BeanPostProcessor() {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
                 if (bean instanceof DataSource pool) {
-                    return xa ? new DataSourceProxyXA(pool) : new DataSourceProxy(pool);
+                    return new DataSourceProxyXA(pool);
                 }
                 return bean;
             }

@@ -1,2 +1,2 @@
-/** Programs that run Narayana in separate processes for comparison with Assent. */
+/** Programs that run Narayana and Seata in separate processes for comparison with Assent. */
 package io.assent.benchmarks.peers;

@@ -73,7 +73,7 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
         ApplicationArguments line = new DefaultApplicationArguments(arguments);
         List<Stage> named = line.getNonOptionArgs().stream().map(Stage::named).toList();
         SequencedMap<Stage, Settings> stages = new LinkedHashMap<>();
-        for (Stage stage : named.isEmpty() ? Stage.OF_TARGETS : named) {
+        for (Stage stage : named.isEmpty() ? Stage.DEFAULT : named) {
             stages.put(stage, settings(stage, line));
         }
         return new CommandLine(
@@ -83,9 +83,6 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
 
     private static Settings settings(Stage stage, ApplicationArguments line) {
         Map<String, String> options = new TreeMap<>(stage.defaults());
-        if (stage.takesOrders()) {
-            options.put("operations", "transfers,orders");
-        }
         if (stage.makesTransfers() && (line.containsOption("baseline") || line.containsOption("planted-cost"))) {
             options.putAll(BUILD_COMPARISON);
         }
@@ -109,7 +106,7 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
             if (stage == Stage.FAILOVER && settings.nodes() < 3) {
                 throw new IllegalArgumentException("The failover stage needs --nodes=3 or more.");
             }
-            if (!stage.takesOrders() && settings.operations().contains(Operation.ORDERS)) {
+            if (!stage.makesTransfers() && settings.operations().contains(Operation.ORDERS)) {
                 throw new IllegalArgumentException("Only the stages transfers and production measure orders.");
             }
             if (!stage.makesTransfers() && settings.baseline().size() > 1) {

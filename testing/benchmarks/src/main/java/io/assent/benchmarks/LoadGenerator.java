@@ -11,7 +11,6 @@ import io.assent.benchmarks.stage.FailoverStage;
 import io.assent.benchmarks.stage.OverloadStage;
 import io.assent.benchmarks.stage.PauseStage;
 import io.assent.benchmarks.stage.PeerStage;
-import io.assent.benchmarks.stage.SagaStage;
 import io.assent.benchmarks.stage.Settings;
 import io.assent.benchmarks.stage.StartupStage;
 import io.assent.benchmarks.stage.StatementStage;
@@ -107,9 +106,8 @@ public final class LoadGenerator {
         switch (stage) {
             case PEERS -> new PeerStage(settings, pinning, directory).run(report);
             case PAUSES -> PauseStage.run(settings, pinning, directory, report);
-            case SAGAS -> new SagaStage(settings, pinning, directory).run(report);
             case TRIPS -> new TripStage(settings, pinning, directory).run(report);
-            case TRANSFERS, PRODUCTION, ALTERNATIVES ->
+            case TRANSFERS, PRODUCTION ->
                 new TransferStage(TransferStage.Comparison.valueOf(stage.name()), settings, pinning, directory)
                         .run(report);
             case OVERLOAD -> new OverloadStage(settings, pinning, directory).run(report);

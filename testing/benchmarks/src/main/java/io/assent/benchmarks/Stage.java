@@ -11,12 +11,10 @@ enum Stage {
     PEERS,
     TRANSFERS,
     PRODUCTION,
-    ALTERNATIVES,
     OVERLOAD,
     FAILOVER,
     STARTUP,
     PAUSES,
-    SAGAS,
     TRIPS,
     CLIENTS,
     CONTENTION,
@@ -24,11 +22,13 @@ enum Stage {
     SCALING,
     RESHARDING;
 
-    /** The stages that measure the project's targets without root. They run if the command line names none. */
-    static final List<Stage> OF_TARGETS = List.of(TRANSFERS, ALTERNATIVES, PEERS, OVERLOAD, FAILOVER, STARTUP);
+    /** The stages that run if the command line names none. */
+    static final List<Stage> DEFAULT = List.of(TRANSFERS, PEERS, OVERLOAD, FAILOVER, STARTUP);
 
     /** The stages of earlier releases, and what replaces each. */
     private static final Map<String, String> REMOVED = Map.ofEntries(
+            Map.entry("alternatives", "\"transfers\" for Seata, or \"statements\" for the cost of the SDK"),
+            Map.entry("sagas", "\"trips\""),
             Map.entry("closed", "\"peers\" for throughput, latency and CPU time"),
             Map.entry("latency", "\"peers --callers=1\""),
             Map.entry("rates", "\"peers\" for latency against throughput, or \"overload\""),
@@ -72,10 +72,6 @@ enum Stage {
     }
 
     boolean makesTransfers() {
-        return this == TRANSFERS || this == PRODUCTION || this == ALTERNATIVES;
-    }
-
-    boolean takesOrders() {
         return this == TRANSFERS || this == PRODUCTION;
     }
 
@@ -84,18 +80,6 @@ enum Stage {
         return switch (this) {
             // Code that runs once per batch takes minutes to reach the optimizing compiler.
             case PEERS -> Map.of("warm-up", "100s", "ramp", "1s", "window", "4s");
-            case SAGAS ->
-                Map.of(
-                        "peers",
-                        "testing/benchmarks/target/lra-peer",
-                        "callers",
-                        "64,1",
-                        "warm-up",
-                        "200s",
-                        "ramp",
-                        "1s",
-                        "window",
-                        "4s");
             case TRIPS ->
                 Map.of(
                         "nodes",
@@ -111,12 +95,24 @@ enum Stage {
                         "rounds",
                         "7");
             // The JIT compilers of two banks and a coordinator compete with the load.
-            case TRANSFERS, ALTERNATIVES ->
+            case TRANSFERS ->
                 Map.of(
-                        "nodes", "1", "callers", "1,16,64", "warm-up", "260s", "ramp", "2s", "window", "3s", "rounds",
+                        "nodes",
+                        "1",
+                        "operations",
+                        "transfers,orders",
+                        "callers",
+                        "1,16",
+                        "warm-up",
+                        "260s",
+                        "ramp",
+                        "1s",
+                        "window",
+                        "3s",
+                        "rounds",
                         "5");
             case PRODUCTION ->
-                Map.of("callers", "1,16", "warm-up", "350s", "ramp", "2s", "window", "3s", "rounds", "5");
+                Map.of("callers", "1,16", "warm-up", "350s", "ramp", "1s", "window", "3s", "rounds", "5");
             case PAUSES -> Map.of("warm-up", "240s", "window", "2s", "rounds", "50");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");

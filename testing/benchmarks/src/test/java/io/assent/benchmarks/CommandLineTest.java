@@ -19,17 +19,11 @@ import org.junit.jupiter.api.Test;
 class CommandLineTest {
 
     @Test
-    void anEmptyCommandLineSelectsTheStagesThatHavePerformanceTargets() {
+    void anEmptyCommandLineSelectsTheDefaultStages() {
         CommandLine line = CommandLine.parse();
 
         assertThat(line.stages().keySet())
-                .containsExactly(
-                        Stage.TRANSFERS,
-                        Stage.ALTERNATIVES,
-                        Stage.PEERS,
-                        Stage.OVERLOAD,
-                        Stage.FAILOVER,
-                        Stage.STARTUP);
+                .containsExactly(Stage.TRANSFERS, Stage.PEERS, Stage.OVERLOAD, Stage.FAILOVER, Stage.STARTUP);
         assertThat(line.stages().get(Stage.PEERS).callers()).containsExactly(1, 16, 64, 256);
         assertThat(line.common().write()).isNull();
     }
@@ -76,7 +70,7 @@ class CommandLineTest {
 
     @Test
     void measuresOrdersBesideSeataXaByDefaultAndBetweenBuildsOnRequest() {
-        assertThat(CommandLine.parse("production").common().operations())
+        assertThat(CommandLine.parse("transfers").common().operations())
                 .containsExactly(Operation.TRANSFERS, Operation.ORDERS);
         assertThat(CommandLine.parse("transfers", "--baseline=.").common().operations())
                 .containsExactly(Operation.TRANSFERS);
@@ -84,7 +78,7 @@ class CommandLineTest {
                         .common()
                         .operations())
                 .containsExactly(Operation.ORDERS);
-        assertThatThrownBy(() -> CommandLine.parse("alternatives", "--operations=orders"))
+        assertThatThrownBy(() -> CommandLine.parse("peers", "--operations=orders"))
                 .hasMessage("Only the stages transfers and production measure orders.");
     }
 

@@ -17,8 +17,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
 /**
- * Runs the same transfer with and without a distributed transaction. This bank updates its own account and calls the
- * other bank. Without a distributed transaction, a crash between the two commits loses money.
+ * Runs a transfer in a distributed transaction: this bank updates its own account and calls the other bank.
  *
  * <p>The class also runs in {@link PlainBank}, where the JVM ignores the SDK's annotation.
  */
@@ -42,30 +41,27 @@ class MeasuredTransfers {
     /** An account at a bank. */
     record Place(@NotNull URI bank, @NotNull String account) {}
 
-    @PostMapping("/plain/transfers")
-    AccountView transfer(@Valid @RequestBody Transfer transfer) {
-        return transfer(transfer, "/plain/accounts/{account}/credit", headers -> {});
-    }
-
     @DistributedTransactional
-    @PostMapping("/joint/transfers")
+    @PostMapping({"/joint/transfers", ParallelPrepareRoute.PATH})
     AccountView transferJointly(@Valid @RequestBody Transfer transfer) {
-        return transfer(transfer, "/accounts/{account}/credit", headers -> {});
+        return transfer(transfer, headers -> {});
     }
 
     @DistributedTransactional
     @PostMapping("/joint/last-call/transfers")
     AccountView transferWithLastCall(@Valid @RequestBody Transfer transfer) {
         // This is the header of LastCall, a class that a bank without the SDK does not have.
-        return transfer(transfer, "/accounts/{account}/credit", headers -> headers.set(Headers.PREPARE, "now"));
+        return transfer(transfer, headers -> headers.set(Headers.PREPARE, "now"));
     }
 
-    private AccountView transfer(Transfer transfer, String credit, Consumer<HttpHeaders> headers) {
+    private AccountView transfer(Transfer transfer, Consumer<HttpHeaders> headers) {
         PlantedCost.waste();
         AccountView debited =
                 accounts.move(transfer.from().account(), transfer.amount().negate());
         banks.post()
-                .uri(transfer.to().bank() + credit, transfer.to().account())
+                .uri(
+                        transfer.to().bank() + "/accounts/{account}/credit",
+                        transfer.to().account())
                 .contentType(MediaType.APPLICATION_JSON)
                 .headers(headers)
                 .body(Map.of("amount", transfer.amount()))
@@ -74,6 +70,7 @@ class MeasuredTransfers {
         return debited;
     }
 
+    /** A credit in a local transaction, for {@link SlowTransfers}. */
     @PostMapping("/plain/accounts/{id}/credit")
     AccountView credit(@PathVariable String id, @Valid @RequestBody AccountController.Movement movement) {
         return accounts.move(id, movement.amount());

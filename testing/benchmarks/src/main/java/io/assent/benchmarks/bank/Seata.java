@@ -91,15 +91,9 @@ public final class Seata implements AutoCloseable {
                 START, () -> Ports.isOpen(server.url().getHost(), server.url().getPort()));
     }
 
-    /**
-     * Adds Seata's client to a bank without the SDK.
-     *
-     * @param mode {@code XA} or {@code AT}
-     */
-    public BankProgram addTo(BankProgram bank, String mode) {
+    /** Adds Seata's client to a bank without the SDK. */
+    public BankProgram addTo(BankProgram bank) {
         List<String> options = new ArrayList<>(discoveryOptions);
-        options.add("-Dseata.mode=" + mode);
-        options.add("-Dspring.sql.init.schema-locations=classpath:schema.sql,classpath:undo-log.sql");
         // By default, the client logs several lines for each transaction.
         options.add("-Dlogging.level.io.seata=WARN");
         return bank.with(List.of(BUILD.resolve("client/classes"), BUILD.resolve("client/lib/*")), options);

@@ -25,14 +25,14 @@ import tools.jackson.databind.json.JsonMapper;
 public record Transfers(HttpCalls http, List<URI> banks, String route, boolean contended, FailedTransfers failures)
         implements Workload {
 
-    /** A benchmark endpoint that updates a local account and calls the other bank, in two local transactions. */
-    public static final String PLAIN = "/plain/transfers";
-
-    /** Like {@link #PLAIN}, but in one distributed transaction. */
+    /** A benchmark endpoint that updates a local account and calls the other bank, in one distributed transaction. */
     public static final String JOINT = "/joint/transfers";
 
     /** Like {@link #JOINT}, but the call is marked as the last one, so that its response includes the vote. */
     public static final String LAST_CALL = "/joint/last-call/transfers";
+
+    /** Like {@link #JOINT}, but all branches prepare together. */
+    public static final String PARALLEL_PREPARE = "/joint/parallel-prepare/transfers";
 
     /** The endpoint of the sample bank and of the clients' example banks. It calls both banks in one transaction. */
     public static final String REMOTE = "/transfers";
@@ -71,8 +71,7 @@ public record Transfers(HttpCalls http, List<URI> banks, String route, boolean c
         return new Attempt(label, null, 0);
     }
 
-    private Map<String, Object> account(URI bank, int index) {
-        char kind = route.equals(PLAIN) ? Banks.NON_ATOMIC : Banks.ATOMIC;
-        return Map.of("bank", bank, "account", kind + Integer.toString(index));
+    private static Map<String, Object> account(URI bank, int index) {
+        return Map.of("bank", bank, "account", Banks.ATOMIC + Integer.toString(index));
     }
 }

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * No-op participants in this process. One minimal server handles Assent's protocol, REST-AT and LRA, so that all
+ * No-op participants in this process. One minimal server handles Assent's protocol and REST-AT, so that both
  * coordinators have the same participant overhead.
  */
 public final class InProcessParticipants implements AutoCloseable {
@@ -28,7 +28,6 @@ public final class InProcessParticipants implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
     private final ExecutorService connections = Executors.newVirtualThreadPerTaskExecutor();
-    private final Completions completions = new Completions();
     private final Consumer<MessageForm> observer;
 
     /** Starts the server on an ephemeral loopback port. */
@@ -52,11 +51,6 @@ public final class InProcessParticipants implements AutoCloseable {
         return Stream.of("orders", "payments")
                 .map(id -> new Participant(id, base().resolve(id)))
                 .toList();
-    }
-
-    /** Returns the tracker of the saga steps whose links lead to this server. */
-    Completions completions() {
-        return completions;
     }
 
     private void accept() {
@@ -90,10 +84,6 @@ public final class InProcessParticipants implements AutoCloseable {
             NoOpReplies.BatchResponse batchResponse = NoOpReplies.to(request.body());
             batchResponse.messages().forEach(observer);
             return response("application/json", batchResponse.body());
-        }
-        if (request.method().equals("PUT") && request.target().startsWith(Completions.PREFIX)) {
-            completions.received(request.target());
-            return response("text/plain", "");
         }
         // REST-AT sends the target status and expects the same status in the response.
         return response("application/txstatus", request.body());

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Runs one of Narayana's coordinators as a child process, for the benchmarks that compare it with Assent. */
+/** Runs Narayana's REST-AT coordinator as a child process. */
 public final class NarayanaServer implements AutoCloseable {
 
     private final ChildProcess process;
@@ -23,21 +23,11 @@ public final class NarayanaServer implements AutoCloseable {
     }
 
     /**
-     * Starts the REST-AT coordinator on all cores and waits until it is ready.
+     * Starts the coordinator on all cores and waits until it is ready.
      *
      * @param directory the directory for its data and log
      */
     public static NarayanaServer startRestAt(PeerProgram program, Pinning pinning, Path directory) {
-        return start(program, "RestAtServer", "/tx/transaction-manager", pinning, directory);
-    }
-
-    /** Starts the LRA coordinator in the same way as {@link #startRestAt}. */
-    public static NarayanaServer startLra(PeerProgram program, Pinning pinning, Path directory) {
-        return start(program, "LraServer", "/lra-coordinator", pinning, directory);
-    }
-
-    private static NarayanaServer start(
-            PeerProgram program, String type, String path, Pinning pinning, Path directory) {
         if (!program.exists()) {
             throw new IllegalStateException(
                     "Narayana's coordinator was not found in " + program.directory()
@@ -45,10 +35,10 @@ public final class NarayanaServer implements AutoCloseable {
         }
         int port = Ports.free();
         List<String> arguments = List.of(directory.resolve("narayana").toString(), Integer.toString(port));
-        List<String> command = pinning.on(pinning.all(), program.command(type, arguments));
+        List<String> command = pinning.on(pinning.all(), program.command("RestAtServer", arguments));
         return new NarayanaServer(
                 new ChildProcess("narayana", command, directory).startPiped(),
-                URI.create("http://127.0.0.1:" + port + path));
+                URI.create("http://127.0.0.1:" + port + "/tx/transaction-manager"));
     }
 
     /** Returns the URL of the coordinator's resource. */

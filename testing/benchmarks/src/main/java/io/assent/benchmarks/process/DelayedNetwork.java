@@ -24,8 +24,6 @@ import java.util.Set;
  */
 public final class DelayedNetwork implements AutoCloseable {
 
-    public static final Duration ROUND_TRIP = Duration.ofMillis(2);
-
     private static final String PROGRAM = "testing/benchmarks/target/delay";
     private static final String DEVICE = "delay0";
     private static final int MAX_SAMPLES = 500;
@@ -36,13 +34,13 @@ public final class DelayedNetwork implements AutoCloseable {
     private final List<Socket> samples = new ArrayList<>();
 
     /** Starts to delay packets. The relay's log goes to the directory. */
-    public DelayedNetwork(Pinning pinning, Path directory) throws IOException {
+    public DelayedNetwork(Duration roundTrip, Pinning pinning, Path directory) throws IOException {
         ProcessHandle self = ProcessHandle.current();
         if (namespaceOf(self).equals(namespaceOf(self.parent().orElse(self)))) {
             throw new IllegalStateException(
                     "Delaying packets needs a separate network namespace. Use testing/benchmarks/run.");
         }
-        List<String> command = List.of(PROGRAM, DEVICE, Long.toString(ROUND_TRIP.toNanos() / 2_000));
+        List<String> command = List.of(PROGRAM, DEVICE, Long.toString(roundTrip.toNanos() / 2_000));
         relay = new ChildProcess("delay", pinning.on(pinning.all(), command), directory).startPiped();
         relay.readLine();
         for (String device : List.of("lo", DEVICE)) {

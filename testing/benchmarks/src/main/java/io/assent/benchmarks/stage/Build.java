@@ -3,7 +3,6 @@ package io.assent.benchmarks.stage;
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Pinning;
-import io.assent.launcher.Command;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,13 +15,6 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
 
     static final String CURRENT = "This build";
 
-    /** The releases to which the targets for the CPU time of a transfer refer. */
-    static final List<Reference> REFERENCES =
-            List.of(new Reference("Release 0.0.7", "cb47c16f", 0.8), new Reference("Release 0.0.8", "64c0d7bd", 0.95));
-
-    /** A release, and the share of its CPU time that this build may use. */
-    record Reference(String name, String commit, double maxCost) {}
-
     /** Returns this build and then its baselines, whose banks it extracts into the directory. */
     static List<Build> all(Settings settings, Pinning pinning, Path directory) {
         ClusterSettings coordinators = settings.cluster(pinning);
@@ -33,7 +25,7 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
         BankProgram bank = extract.apply(settings.bankJar());
         builds.add(new Build(CURRENT, coordinators, bank));
         for (Path baseline : new LinkedHashSet<>(settings.baseline())) {
-            String name = nameOf(baseline, builds);
+            String name = "`" + (baseline.toString().isEmpty() ? "." : baseline) + "`";
             builds.add(
                     Files.isDirectory(baseline)
                             ? new Build(
@@ -51,19 +43,6 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
                     bank.with(List.of(), List.of("-Dbank.planted-nanos=" + planted))));
         }
         return builds;
-    }
-
-    private static String nameOf(Path baseline, List<Build> earlier) {
-        String path = baseline.toString().isEmpty() ? "." : baseline.toString();
-        String commit = Command.of("git", "-C", path, "rev-parse", "HEAD")
-                .outputIfSuccessful()
-                .orElse("");
-        return REFERENCES.stream()
-                .filter(reference -> commit.startsWith(reference.commit))
-                .map(Reference::name)
-                .filter(name -> earlier.stream().noneMatch(build -> build.name.equals(name)))
-                .findFirst()
-                .orElse("`" + path + "`");
     }
 
     private static Path require(Path jar) {

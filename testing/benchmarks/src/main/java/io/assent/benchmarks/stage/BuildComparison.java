@@ -43,7 +43,7 @@ record BuildComparison(
     void run(Pinning pinning, Path directory) throws IOException {
         List<Build> builds = new ArrayList<>(Build.all(settings, pinning, directory));
         BuildFigures figures = new BuildFigures();
-        NetworkAudit audit = new NetworkAudit();
+        NetworkAudit audit = new NetworkAudit(settings.roundTrip());
         long failedAudits = 0;
         for (int round = 1; round <= settings.rounds(); round++) {
             report.progress("round " + round + ": starting " + builds.size() + " builds on " + engine.title());

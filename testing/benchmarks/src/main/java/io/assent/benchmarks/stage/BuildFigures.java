@@ -60,15 +60,11 @@ final class BuildFigures {
                         operation.title() + " per second relative to " + row.build + ", " + row.load.title(),
                         Limit.atLeast(0.95, " x"),
                         rate.mean());
-                for (Build.Reference reference : Build.REFERENCES) {
-                    if (operation == Operation.TRANSFERS && row.build.equals(reference.name())) {
-                        report.target(
-                                stage,
-                                "CPU time of a transfer relative to " + row.build + ", " + row.load.title(),
-                                Limit.atMost(reference.maxCost(), " x"),
-                                cost.mean());
-                    }
-                }
+                report.target(
+                        stage,
+                        "CPU time per " + operation.singular() + " relative to " + row.build + ", " + row.load.title(),
+                        Limit.atMost(1.05, " x"),
+                        cost.mean());
             }
         });
         report.paragraph(

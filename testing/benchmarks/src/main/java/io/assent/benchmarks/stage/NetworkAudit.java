@@ -5,6 +5,7 @@ import io.assent.benchmarks.process.TcpSocket;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Rounds;
 import io.assent.benchmarks.report.Table;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,10 +14,16 @@ import java.util.Map;
 final class NetworkAudit {
 
     /** Allows for the resolution of the kernel's clock. A connection without the delay needs less than 0.1 ms. */
-    private static final double MIN_MILLIS = 0.95 * DelayedNetwork.ROUND_TRIP.toMillis();
+    private static final double TOLERANCE = 0.95;
+
+    private final double minMillis;
 
     /** The shortest round trip of each connection, by its two ports in ascending order. */
     private final Map<List<Integer>, Double> connections = new HashMap<>();
+
+    NetworkAudit(Duration roundTrip) {
+        this.minMillis = TOLERANCE * roundTrip.toNanos() / 1e6;
+    }
 
     void add(List<TcpSocket> sockets) {
         for (TcpSocket socket : sockets) {
@@ -47,7 +54,7 @@ final class NetworkAudit {
                 stage,
                 "Connections that bypassed the delay",
                 connections.values().stream()
-                        .filter(millis -> millis < MIN_MILLIS)
+                        .filter(millis -> millis < minMillis)
                         .count());
     }
 }

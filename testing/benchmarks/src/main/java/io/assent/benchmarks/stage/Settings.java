@@ -28,6 +28,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param clients the parts of the stage "overload"
  * @param peers the directory in which testing/benchmarks/run builds the other coordinators
  * @param nodes the number of coordinators
+ * @param roundTrip the network delay of the stage "production"
  * @param callers the caller counts of the comparisons with Seata and Narayana
  * @param warmUp the duration of the initial unmeasured load; the stage "overload" ends it once the code is compiled
  * @param ramp how long each load runs before its window
@@ -61,6 +62,7 @@ public record Settings(
         @DefaultValue({"rest", "sdk", "spring"}) List<OverloadStage.Client> clients,
         @DefaultValue("testing/benchmarks/target/peers") Path peers,
         @DefaultValue("3") int nodes,
+        @DefaultValue("2ms") Duration roundTrip,
         @DefaultValue({"1", "16", "64", "256"}) List<Integer> callers,
         @DefaultValue("25s") Duration warmUp,
         @DefaultValue("3s") Duration ramp,
@@ -100,11 +102,12 @@ public record Settings(
         }
         if (!warmUp.isPositive()
                 || !window.isPositive()
+                || !roundTrip.isPositive()
                 || ramp.isNegative()
                 || steady.isNegative()
                 || plantedCost.isNegative()) {
             throw new IllegalArgumentException(
-                    "--warm-up and --window must be positive, and --ramp, --steady and --planted-cost must not be negative.");
+                    "--warm-up, --window and --round-trip must be positive, and --ramp, --steady and --planted-cost must not be negative.");
         }
     }
 

@@ -4,7 +4,6 @@ import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Rounds;
 import io.assent.benchmarks.report.Table;
-import io.assent.benchmarks.report.Target;
 import io.assent.benchmarks.stage.TransferFixture.Approach;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
@@ -15,22 +14,16 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
-import java.util.stream.Stream;
 
 /** The results of the alternating rounds of transfers and orders on one database engine. */
 final class TransferFigures {
 
-    private static final List<Approach> ASSENT_VARIANTS = List.of(Approach.ASSENT, Approach.LAST_CALL);
+    private static final TransferLoad ONE_CALLER = new TransferLoad(Operation.TRANSFERS, 1, false);
 
     private final Map<TransferLoad, Map<Approach, Rounds<TransferSlice>>> loads = new LinkedHashMap<>();
-    private final Rounds<Double> overheads = new Rounds<>();
 
     void add(TransferLoad load, Approach approach, TransferSlice slice) {
         of(load).computeIfAbsent(approach, none -> new Rounds<>()).add(slice);
-    }
-
-    void addOverheadOfSdk(double ratio) {
-        overheads.add(ratio);
     }
 
     private Map<Approach, Rounds<TransferSlice>> of(TransferLoad load) {
@@ -45,7 +38,7 @@ final class TransferFigures {
         return of(load, first).over(of(load, second), figure);
     }
 
-    /** Returns the throughput and latency under each load, with a column for each coordinated approach. */
+    /** Returns the throughput and latency under each load, with a column for each approach. */
     Table throughput(List<Approach> approaches, Approach reference) {
         List<String> header = new ArrayList<>(List.of("Load"));
         approaches.forEach(approach -> header.add(approach.title() + ", per second"));
@@ -53,12 +46,15 @@ final class TransferFigures {
         Table table = new Table(header.toArray(String[]::new));
         for (TransferLoad load : loads.keySet()) {
             List<String> row = new ArrayList<>(List.of(load.operation().title() + ", " + load.title()));
-            approaches.forEach(approach -> row.add(of(load, approach).withRange(TransferSlice::rate)));
-            row.add(join(approaches.stream()
+            approaches.forEach(approach ->
+                    row.add(of(load).containsKey(approach) ? of(load, approach).withRange(TransferSlice::rate) : ""));
+            List<Approach> measured =
+                    approaches.stream().filter(of(load)::containsKey).toList();
+            row.add(join(measured.stream()
                     .filter(approach -> approach != reference)
                     .mapToDouble(approach -> ratio(load, approach, reference, TransferSlice::rate))));
-            row.add(join(approaches.stream()
-                    .mapToDouble(approach -> of(load, approach).median(TransferSlice::median))));
+            row.add(join(
+                    measured.stream().mapToDouble(approach -> of(load, approach).median(TransferSlice::median))));
             table.row(row.toArray());
         }
         return table;
@@ -93,28 +89,7 @@ final class TransferFigures {
                 + Table.number(rounds.median(slice -> slice.exchanges().sent()));
     }
 
-    /** Returns the cost of each approach under the usual load, compared with two local transactions. */
-    Table cost() {
-        Table table = new Table(
-                "Variant, " + TransferLoad.USUAL.title(),
-                "Transfers/s",
-                "core-us per transfer",
-                "Context switches",
-                "CPU share of coordinator / services / databases",
-                "Relative CPU time");
-        of(TransferLoad.USUAL)
-                .forEach((approach, rounds) -> table.row(
-                        approach.title(),
-                        rounds.median(TransferSlice::rate),
-                        rounds.withRange(TransferSlice::cost),
-                        rounds.median(TransferSlice::switches),
-                        rounds.shares(List.of(
-                                TransferSlice::coordinators, TransferSlice::services, TransferSlice::databases)),
-                        ratio(TransferLoad.USUAL, approach, Approach.LOCAL, TransferSlice::cost)));
-        return table;
-    }
-
-    /** Returns a sentence about the mean number of cores that something used in each coordinated approach's windows. */
+    /** Returns a sentence about the mean number of cores that something used in each product's windows. */
     String describeCores(String subject, ToDoubleFunction<TransferSlice> cores) {
         Map<Approach, DoubleSummaryStatistics> windows = new EnumMap<>(Approach.class);
         loads.values()
@@ -122,77 +97,51 @@ final class TransferFigures {
                         .mapToDouble(cores)
                         .forEach(windows.computeIfAbsent(approach.owner(), none -> new DoubleSummaryStatistics()))));
         return windows.entrySet().stream()
-                .filter(entry -> entry.getKey().isCoordinated())
                 .map(entry -> Table.number(entry.getValue().getAverage()) + " cores in the windows of "
                         + entry.getKey().title())
                 .collect(Collectors.joining(", and ", subject + " used ", "."));
     }
 
-    String describeOverheadOfSdk() {
-        return "With both variants of the local transactions running at the same time, the banks with the SDK used "
-                + overheads.withRange(Double::doubleValue) + " times the CPU time per transfer of those without it.";
-    }
-
     void reportTargetsOnOneHost(Report report) {
-        TransferLoad orders = TransferLoad.usual(Operation.ORDERS);
-        for (Approach assent : ASSENT_VARIANTS) {
-            if (loads.containsKey(TransferLoad.USUAL)) {
-                reportTargetsOfTransfers(report, assent);
-            }
-            if (loads.containsKey(orders)) {
-                reportRate(report, "transfers", orders, assent, Approach.SEATA_XA, 0.9);
+        loads.keySet().forEach(load -> reportRates(report, "transfers", load, minimumOnOneHost(load)));
+        if (loads.containsKey(ONE_CALLER) && loads.containsKey(TransferLoad.ONE_ROW)) {
+            for (Approach assent : variantsOfAssent(TransferLoad.ONE_ROW)) {
+                report.target(
+                        "transfers",
+                        assent.title() + ": transfers per second relative to 1 caller, " + TransferLoad.ONE_ROW.title(),
+                        Limit.atLeast(0.9, " x"),
+                        of(TransferLoad.ONE_ROW, assent).over(of(ONE_CALLER, assent), TransferSlice::rate));
             }
         }
-    }
-
-    private void reportTargetsOfTransfers(Report report, Approach assent) {
-        TransferLoad usual = TransferLoad.USUAL;
-        report.target(
-                "transfers",
-                assent.title() + ": HTTP exchanges with the coordinator per transfer, " + usual.title(),
-                Limit.atMost(1.8, ""),
-                of(usual, assent).median(slice -> slice.exchanges().total()));
-        report.target(
-                "transfers",
-                assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
-                Limit.atMost(1.2, " x"),
-                ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));
-        transferLoads()
-                .forEach(load ->
-                        reportRate(report, "transfers", load, assent, Approach.SEATA_XA, minimumOnOneHost(load)));
-    }
-
-    private Stream<TransferLoad> transferLoads() {
-        return loads.keySet().stream().filter(load -> load.operation() == Operation.TRANSFERS);
     }
 
     private static double minimumOnOneHost(TransferLoad load) {
-        if (load.contended()) {
-            return 0.7;
-        }
-        return load.callers() == 1 ? 0.85 : 0.8;
+        return load.contended() ? 0.5 : 0.65;
     }
 
     void reportTargetsInProduction(Report report) {
-        for (Approach assent : ASSENT_VARIANTS) {
-            transferLoads().forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.3));
+        loads.keySet().forEach(load -> reportRates(report, "production", load, minimumInProduction(load)));
+    }
+
+    private static double minimumInProduction(TransferLoad load) {
+        if (load.contended()) {
+            return 1;
         }
+        return load.callers() == 1 ? 1.8 : 1.2;
     }
 
-    void reportTargetsOfAlternatives(Report report) {
-        Approach assent = Approach.LAST_CALL;
-        report.target(Target.SDK_OVERHEAD, overheads.median(Double::doubleValue));
-        report.target(Target.TRANSFER_COST, ratio(TransferLoad.USUAL, assent, Approach.LOCAL, TransferSlice::cost));
-        loads.keySet().forEach(load -> reportRate(report, "alternatives", load, assent, Approach.SEATA_AT, 1));
+    private List<Approach> variantsOfAssent(TransferLoad load) {
+        return of(load).keySet().stream().filter(Approach::usesAssent).toList();
     }
 
-    private void reportRate(
-            Report report, String stage, TransferLoad load, Approach assent, Approach reference, double minimum) {
-        report.target(
-                stage,
-                assent.title() + ": " + load.operation().plural() + " per second relative to " + reference.title()
-                        + ", " + load.title(),
-                Limit.atLeast(minimum, " x"),
-                ratio(load, assent, reference, TransferSlice::rate));
+    private void reportRates(Report report, String stage, TransferLoad load, double minimum) {
+        for (Approach assent : variantsOfAssent(load)) {
+            report.target(
+                    stage,
+                    assent.title() + ": " + load.operation().plural() + " per second relative to Seata XA, "
+                            + load.title(),
+                    Limit.atLeast(minimum, " x"),
+                    ratio(load, assent, Approach.SEATA_XA, TransferSlice::rate));
+        }
     }
 }

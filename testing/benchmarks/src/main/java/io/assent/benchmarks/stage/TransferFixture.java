@@ -1,7 +1,6 @@
 package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.bank.BankProgram;
-import io.assent.benchmarks.bank.JtaTransfers;
 import io.assent.benchmarks.bank.Orders;
 import io.assent.benchmarks.bank.Seata;
 import io.assent.benchmarks.bank.Transfers;
@@ -12,11 +11,9 @@ import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.DelayedNetwork;
 import io.assent.benchmarks.process.HttpExchanges;
 import io.assent.benchmarks.process.KernelCounters;
-import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.launcher.Engine;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,33 +23,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The processes of each way to make a transfer, on one database engine.
- *
- * <p>Seata AT commits each half at once, so readers see changes that may be undone. Two local transactions can leave
- * the banks inconsistent after a crash. Narayana JTA has Assent's guarantees, but runs without HTTP, Spring or JPA.
- */
+/** The processes of each way to make a transfer, on one database engine. */
 final class TransferFixture implements AutoCloseable {
 
     private final CoordinatorCluster cluster;
     private final @Nullable DelayedNetwork network;
     private final Map<Approach, BankPair> pairs = new EnumMap<>(Approach.class);
-    private final List<String> jtaFailures = new ArrayList<>();
     private @Nullable Seata seata;
-    private @Nullable JtaTransfers jta;
 
     /** A way to make a transfer. */
     enum Approach {
         ASSENT("Assent"),
         LAST_CALL("Assent with `LastCall`"),
-        SEATA_XA("Seata XA"),
-        SEATA_AT("Seata AT"),
-        LOCAL("Two local transactions"),
-        LOCAL_WITH_SDK("Two local transactions, with the SDK"),
-        JTA("Narayana JTA in one process");
+        PARALLEL_PREPARE("Assent with `parallel-prepare`"),
+        SEATA_XA("Seata XA");
 
         private final String title;
 
@@ -64,32 +50,29 @@ final class TransferFixture implements AutoCloseable {
             return title;
         }
 
-        /** Returns whether two services make the transfer atomically. */
-        boolean isCoordinated() {
-            return usesAssent() || this == SEATA_XA || this == SEATA_AT;
-        }
-
         boolean usesAssent() {
-            return this == ASSENT || this == LAST_CALL;
+            return this != SEATA_XA;
         }
 
-        /** Returns the approach whose banks or databases this one uses. */
+        /** Returns the approach whose banks and databases this one uses. */
         Approach owner() {
-            return switch (this) {
-                case LAST_CALL -> ASSENT;
-                case JTA -> LOCAL;
-                default -> this;
-            };
+            return usesAssent() ? ASSENT : this;
+        }
+
+        /** Returns whether the banks have a route for the operation. */
+        boolean supports(Operation operation) {
+            return this != PARALLEL_PREPARE || operation == Operation.TRANSFERS;
         }
 
         String route(Operation operation) {
             if (operation == Operation.ORDERS) {
                 return this == LAST_CALL ? Orders.LAST_CALL : Orders.JOINT;
             }
-            if (this == LAST_CALL) {
-                return Transfers.LAST_CALL;
-            }
-            return isCoordinated() ? Transfers.JOINT : Transfers.PLAIN;
+            return switch (this) {
+                case ASSENT, SEATA_XA -> Transfers.JOINT;
+                case LAST_CALL -> Transfers.LAST_CALL;
+                case PARALLEL_PREPARE -> Transfers.PARALLEL_PREPARE;
+            };
         }
     }
 
@@ -111,32 +94,21 @@ final class TransferFixture implements AutoCloseable {
         this.network = network;
         Pinning pinning = cluster.pinning();
         Path library = settings.bankLibrary();
-        BankProgram plain = BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("plain"), pinning);
         BankProgram sample = BankProgram.sample(settings.bankJar(), library, directory.resolve("sample"), pinning);
         Map<Approach, BankProgram> programs = new EnumMap<>(Approach.class);
-        programs.put(Approach.ASSENT, sample);
-        programs.put(Approach.LOCAL, plain);
-        programs.put(Approach.LOCAL_WITH_SDK, sample);
-        if (approaches.contains(Approach.SEATA_XA) || approaches.contains(Approach.SEATA_AT)) {
+        programs.put(Approach.ASSENT, sample.with(List.of(), List.of("-Dbank.parallel-prepare-route=true")));
+        if (approaches.contains(Approach.SEATA_XA)) {
+            BankProgram plain =
+                    BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("plain"), pinning);
             seata = network == null
                     ? Seata.startSingle(pinning, directory)
                     : Seata.startCluster(settings.nodes(), pinning, directory);
-            programs.put(Approach.SEATA_XA, seata.addTo(plain, "XA"));
-            programs.put(Approach.SEATA_AT, seata.addTo(plain, "AT"));
+            programs.put(Approach.SEATA_XA, seata.addTo(plain));
         }
-        programs.keySet().retainAll(approaches);
         for (Map.Entry<Approach, BankProgram> program : programs.entrySet()) {
             Path own = directory.resolve(program.getKey().name());
             BankProgram bank = settings.equip(program.getValue());
             pairs.put(program.getKey(), new BankPair(engine, bank, cluster.urls(), network, own));
-        }
-        if (approaches.contains(Approach.JTA)) {
-            jta = JtaTransfers.start(
-                    new PeerProgram(settings.peers()),
-                    TransferLoad.USUAL.callers(),
-                    pair(Approach.JTA).databases(),
-                    pinning,
-                    Files.createDirectories(directory.resolve("jta")));
         }
     }
 
@@ -148,11 +120,8 @@ final class TransferFixture implements AutoCloseable {
         return pair(approach).start(approach.route(load.operation()), load);
     }
 
-    /** Measures one window after a ramp-up. Narayana JTA always runs the usual load. */
+    /** Measures one window after a ramp-up. */
     TransferSlice slice(Approach approach, TransferLoad load, Duration ramp, Duration window) {
-        if (approach == Approach.JTA) {
-            return sliceOfJta(Objects.requireNonNull(jta), ramp, window);
-        }
         CompilerThreads compilers = CompilerThreads.ofChildren();
         try (ClosedLoop loop = start(approach, load)) {
             loop.runFor(ramp);
@@ -178,51 +147,16 @@ final class TransferFixture implements AutoCloseable {
         return approach.usesAssent() ? cluster.exchanges() : HttpExchanges.NONE;
     }
 
-    private TransferSlice sliceOfJta(JtaTransfers process, Duration ramp, Duration window) {
-        process.run(ramp);
-        Map<String, Double> before = cpu(Approach.JTA);
-        long begin = System.nanoTime();
-        JtaTransfers.RunResult done = process.run(window);
-        double seconds = (System.nanoTime() - begin) / 1e9;
-        if (done.failed() > 0) {
-            jtaFailures.add(
-                    Approach.JTA.title() + ": " + done.failed() + " transfers failed with `" + done.failure() + "`.");
-        }
-        return TransferSlice.of(done, seconds, before, cpu(Approach.JTA));
-    }
-
-    /**
-     * Returns the banks' CPU time for two local transactions with the SDK, relative to that without it. Both loads run
-     * at the same time, because the speed of a machine varies more between two windows than the SDK costs.
-     */
-    double overheadOfSdk(Duration ramp, Duration window) {
-        TransferLoad half = new TransferLoad(Operation.TRANSFERS, TransferLoad.USUAL.callers() / 2, false);
-        try (ClosedLoop with = start(Approach.LOCAL_WITH_SDK, half);
-                ClosedLoop without = start(Approach.LOCAL, half)) {
-            with.runFor(ramp);
-            CompletableFuture<Measured> reference = CompletableFuture.supplyAsync(
-                    () -> without.window(window, () -> cpu(Approach.LOCAL)), Thread.ofPlatform()::start);
-            Measured measured = with.window(window, () -> cpu(Approach.LOCAL_WITH_SDK));
-            return measured.perTransaction(TransferSlice.SERVICES)
-                    / reference.join().perTransaction(TransferSlice.SERVICES);
-        }
-    }
-
     /** Returns the CPU microseconds of the processes that the approach involves, and the context switches. */
     private Map<String, Double> cpu(Approach approach) {
-        Duration coordinators = switch (approach) {
-            case ASSENT, LAST_CALL -> cluster.cpu();
-            case SEATA_XA, SEATA_AT -> Objects.requireNonNull(seata).cpu();
-            default -> Duration.ZERO;
-        };
-        Duration services = approach == Approach.JTA
-                ? Objects.requireNonNull(jta).cpu()
-                : pair(approach).cpuOfBanks();
+        Duration coordinators = approach.usesAssent()
+                ? cluster.cpu()
+                : Objects.requireNonNull(seata).cpu();
         return Map.of(
                 TransferSlice.COORDINATORS,
                 micros(coordinators),
                 TransferSlice.SERVICES,
-                micros(services),
+                micros(pair(approach).cpuOfBanks()),
                 TransferSlice.DATABASES,
                 micros(pair(approach).cpuOfDatabases()),
                 TransferSlice.SWITCHES,
@@ -239,7 +173,7 @@ final class TransferFixture implements AutoCloseable {
 
     /** Returns one sentence for each kind of failed transfer. */
     List<String> describeFailures() {
-        List<String> sentences = new ArrayList<>(jtaFailures);
+        List<String> sentences = new ArrayList<>();
         pairs.forEach((approach, pair) ->
                 pair.describeFailures().forEach(sentence -> sentences.add(approach.title() + ": " + sentence)));
         return sentences;
@@ -247,9 +181,6 @@ final class TransferFixture implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (jta != null) {
-            jta.close();
-        }
         for (BankPair pair : pairs.values()) {
             pair.close();
         }

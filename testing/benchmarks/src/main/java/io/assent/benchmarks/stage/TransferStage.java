@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -40,9 +41,7 @@ public final class TransferStage {
         /** Seata XA, on one host. */
         TRANSFERS,
         /** Seata XA, with replicated coordinators and a delay between all services and coordinators. */
-        PRODUCTION,
-        /** Seata AT, two local transactions and Narayana JTA, on one host. */
-        ALTERNATIVES
+        PRODUCTION
     }
 
     public TransferStage(Comparison comparison, Settings settings, Pinning pinning, Path directory) {
@@ -79,23 +78,16 @@ public final class TransferStage {
     }
 
     private Set<Approach> approaches(Engine engine) {
-        Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.LAST_CALL);
-        if (comparison == Comparison.ALTERNATIVES) {
-            approaches.addAll(List.of(Approach.LOCAL, Approach.LOCAL_WITH_SDK, Approach.JTA));
-        }
+        Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.LAST_CALL, Approach.PARALLEL_PREPARE);
         // Seata's XA mode supports neither H2 nor the current MariaDB driver.
         if (engine == Engine.POSTGRES) {
-            approaches.add(seata());
+            approaches.add(Approach.SEATA_XA);
         }
         return approaches;
     }
 
     private String stage() {
         return comparison.name().toLowerCase(Locale.ROOT);
-    }
-
-    private Approach seata() {
-        return comparison == Comparison.ALTERNATIVES ? Approach.SEATA_AT : Approach.SEATA_XA;
     }
 
     private List<TransferLoad> loads() {
@@ -106,7 +98,7 @@ public final class TransferStage {
     }
 
     private @Nullable DelayedNetwork startNetwork(Path folder) throws IOException {
-        return comparison == Comparison.PRODUCTION ? new DelayedNetwork(pinning, folder) : null;
+        return comparison == Comparison.PRODUCTION ? new DelayedNetwork(settings.roundTrip(), pinning, folder) : null;
     }
 
     private void measure(Engine engine, Report report) throws IOException {
@@ -121,7 +113,7 @@ public final class TransferStage {
                 TransferFixture fixture = new TransferFixture(engine, approaches, cluster, network, settings, folder)) {
             warmUp(fixture, approaches, report);
             TransferFigures figures = new TransferFigures();
-            NetworkAudit audit = new NetworkAudit();
+            NetworkAudit audit = new NetworkAudit(settings.roundTrip());
             List<Approach> order = List.copyOf(approaches);
             for (int round = 1; round <= settings.rounds(); round++) {
                 report.progress("round " + round);
@@ -141,8 +133,7 @@ public final class TransferStage {
     }
 
     /**
-     * Warms up each pair of banks for the same time. Assent's two variants share their banks, and thus that time. So
-     * do the two variants of the local transactions, which are faster.
+     * Warms up each pair of banks for the same time. Assent's variants share their banks, and thus that time.
      */
     private void warmUp(TransferFixture fixture, Set<Approach> approaches, Report report) {
         report.progress("warm-up, " + settings.warmUp().toSeconds() + " s for each product");
@@ -155,32 +146,29 @@ public final class TransferStage {
         }
         Duration half = settings.warmUp().dividedBy(2L * turns.size());
         for (TransferLoad load : turns) {
-            for (Approach approach : approaches) {
-                if (approach.isCoordinated()) {
-                    Duration time = approach.owner() == Approach.ASSENT ? half.dividedBy(2) : half;
-                    report.progress(describe(approach, load, fixture.slice(approach, load, time, time)));
-                }
-            }
-            if (comparison == Comparison.ALTERNATIVES) {
-                fixture.overheadOfSdk(half, half);
-                fixture.slice(Approach.JTA, load, half.dividedBy(10), half.dividedBy(10));
+            List<Approach> supported = supporting(approaches, load);
+            long variants = supported.stream().filter(Approach::usesAssent).count();
+            for (Approach approach : supported) {
+                Duration time = approach.usesAssent() ? half.dividedBy(variants) : half;
+                report.progress(describe(approach, load, fixture.slice(approach, load, time, time)));
             }
         }
+    }
+
+    private static List<Approach> supporting(Collection<Approach> approaches, TransferLoad load) {
+        return approaches.stream()
+                .filter(approach -> approach.supports(load.operation()))
+                .toList();
     }
 
     private void measureRound(
             TransferFixture fixture, List<Approach> approaches, TransferFigures figures, Report report) {
         for (TransferLoad load : loads()) {
-            for (Approach approach : approaches) {
-                if (approach.isCoordinated() || load.equals(TransferLoad.USUAL)) {
-                    TransferSlice slice = fixture.slice(approach, load, settings.ramp(), settings.window());
-                    report.progress(describe(approach, load, slice));
-                    figures.add(load, approach, slice);
-                }
+            for (Approach approach : supporting(approaches, load)) {
+                TransferSlice slice = fixture.slice(approach, load, settings.ramp(), settings.window());
+                report.progress(describe(approach, load, slice));
+                figures.add(load, approach, slice);
             }
-        }
-        if (comparison == Comparison.ALTERNATIVES) {
-            figures.addOverheadOfSdk(fixture.overheadOfSdk(settings.ramp(), settings.window()));
         }
     }
 
@@ -192,23 +180,17 @@ public final class TransferStage {
     }
 
     private void report(Engine engine, TransferFigures figures, Report report) {
-        boolean withSeata = approaches(engine).contains(seata());
-        List<Approach> coordinated =
-                approaches(engine).stream().filter(Approach::isCoordinated).toList();
-        report.section("On " + engine.title(), figures.throughput(coordinated, withSeata ? seata() : Approach.ASSENT));
-        if (comparison == Comparison.ALTERNATIVES) {
-            report.paragraph(figures.cost().toString());
-            report.paragraph(figures.describeOverheadOfSdk());
-        } else {
-            report.paragraph(figures.costByProcess().toString());
-        }
+        boolean withSeata = approaches(engine).contains(Approach.SEATA_XA);
+        report.section(
+                "On " + engine.title(),
+                figures.throughput(List.copyOf(approaches(engine)), withSeata ? Approach.SEATA_XA : Approach.ASSENT));
+        report.paragraph(figures.costByProcess().toString());
         report.paragraph("Each product warmed up for " + settings.warmUp().toSeconds() + " s. "
                 + figures.describeCores("The JIT compilers still", TransferSlice::compilers));
         if (withSeata) {
             switch (comparison) {
                 case TRANSFERS -> figures.reportTargetsOnOneHost(report);
                 case PRODUCTION -> figures.reportTargetsInProduction(report);
-                case ALTERNATIVES -> figures.reportTargetsOfAlternatives(report);
             }
         }
     }

@@ -35,6 +35,9 @@ import java.util.UUID;
  */
 public final class TripStage {
 
+    /** With port 0, each node names itself in the URL of a saga. */
+    private static final String SAGAS_ENABLED = "--assent.lra.url=http://127.0.0.1:0/lra-coordinator";
+
     private static final int CALLERS = 16;
     private static final List<String> PROGRAM = List.of("-jar", "samples/trips/target/assent-trips.jar");
     private static final Duration START = Duration.ofMinutes(2);
@@ -73,7 +76,7 @@ public final class TripStage {
         TransferStage.makeTraversable(directory);
         report.progress("starting the coordinators, an agency, an airline and a hotel");
         try (CoordinatorCluster cluster = CoordinatorCluster.start(
-                        settings.cluster(pinning).and(SagaStage.ROUTES_ON), new Control(), directory);
+                        settings.cluster(pinning).and(SAGAS_ENABLED), new Control(), directory);
                 HttpCalls http = new HttpCalls(CALLERS)) {
             cluster.moveTo(pinning.all());
             URI airline = start("airline", cluster);

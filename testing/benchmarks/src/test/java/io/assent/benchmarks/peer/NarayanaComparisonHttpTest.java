@@ -37,26 +37,6 @@ class NarayanaComparisonHttpTest {
     }
 
     @Test
-    void sagaStepIsCompletedOnlyByARequestToItsOwnCompleteLink() throws IOException {
-        try (InProcessParticipants participants = new InProcessParticipants();
-                HttpCalls http = new HttpCalls(1);
-                Completions.Step completed = participants.completions().expect();
-                Completions.Step compensated = participants.completions().expect()) {
-            URI complete = RestAtTransaction.link(List.of(completed.links(participants.base())), "complete");
-            URI compensate = RestAtTransaction.link(List.of(compensated.links(participants.base())), "compensate");
-            assertThat(completed.isCompleted()).isFalse();
-
-            for (URI link : List.of(complete, compensate)) {
-                assertThat(http.send(ClassicRequestBuilder.put(link).build()).status())
-                        .isEqualTo(200);
-            }
-
-            assertThat(completed.isCompleted()).isTrue();
-            assertThat(compensated.isCompleted()).isFalse();
-        }
-    }
-
-    @Test
     void requestParserReadsTheBodyOnlyUpToItsContentLength() throws IOException {
         ByteArrayInputStream input = new ByteArrayInputStream(
                 "PUT /a HTTP/1.1\r\nHost: b\r\ncontent-LENGTH: 2\r\n\r\nokGET /a HTTP/1.1\r\n\r\n"

@@ -2,7 +2,6 @@ package io.assent.benchmarks.stage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.benchmarks.bank.JtaTransfers;
 import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.Tally;
@@ -17,6 +16,7 @@ import io.assent.benchmarks.stage.TransferFixture.Approach;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -32,41 +32,46 @@ class StageFiguresTest {
     private final Report report = new Report(new PrintStream(output, true, StandardCharsets.UTF_8), System.err);
 
     @Test
-    void comparesBothVariantsOfAssentWithTheTargetsOnOneHost() {
+    void comparesEachVariantOfAssentWithSeataAndWithItsOwnSingleCaller() {
         TransferFigures figures = new TransferFigures();
-        figures.add(TransferLoad.USUAL, Approach.ASSENT, transfers(75, 1_500, new HttpExchanges(1, 1.5)));
-        figures.add(TransferLoad.USUAL, Approach.LAST_CALL, transfers(95, 1_100, new HttpExchanges(1, 0.7)));
-        figures.add(TransferLoad.USUAL, Approach.SEATA_XA, transfers(100, 1_000, HttpExchanges.NONE));
+        TransferLoad single = new TransferLoad(Operation.TRANSFERS, 1, false);
+        figures.add(single, Approach.ASSENT, transfers(50));
+        figures.add(single, Approach.PARALLEL_PREPARE, transfers(80));
+        figures.add(single, Approach.SEATA_XA, transfers(100));
+        figures.add(TransferLoad.ONE_ROW, Approach.ASSENT, transfers(40));
+        figures.add(TransferLoad.ONE_ROW, Approach.PARALLEL_PREPARE, transfers(120));
+        figures.add(TransferLoad.ONE_ROW, Approach.SEATA_XA, transfers(200));
 
         figures.reportTargetsOnOneHost(report);
         report.printTargets();
 
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .containsSubsequence(
-                        "Assent: HTTP",
-                        "| 2.50 | **No**",
-                        "| 1.50 x | **No**",
-                        "| 0.75 x | **No**",
-                        "`LastCall`: HTTP",
-                        "| 1.70 | Yes",
-                        "| 1.10 x | Yes",
-                        "| 0.95 x | Yes");
+                        "Assent: transfers per second relative to Seata XA, 1 caller",
+                        "| 0.50 x | **No**",
+                        "| 0.80 x | Yes",
+                        "relative to Seata XA, 16 callers on one row",
+                        "| 0.20 x | **No**",
+                        "| 0.60 x | Yes",
+                        "relative to 1 caller, 16 callers on one row",
+                        "| 0.80 x | **No**",
+                        "| 1.50 x | Yes");
     }
 
     @Test
     void aRunOfOrdersAloneReportsOnlyTheirTarget() {
         TransferFigures figures = new TransferFigures();
-        figures.add(ORDERS, Approach.ASSENT, transfers(85, 1_000, HttpExchanges.NONE));
-        figures.add(ORDERS, Approach.LAST_CALL, transfers(95, 1_000, HttpExchanges.NONE));
-        figures.add(ORDERS, Approach.SEATA_XA, transfers(100, 1_000, HttpExchanges.NONE));
+        figures.add(ORDERS, Approach.ASSENT, transfers(55));
+        figures.add(ORDERS, Approach.LAST_CALL, transfers(95));
+        figures.add(ORDERS, Approach.SEATA_XA, transfers(100));
 
         figures.reportTargetsOnOneHost(report);
         report.printTargets();
 
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains(
-                        "Assent: orders per second relative to Seata XA, 16 callers | At least 0.9 x | 0.85 x | **No**",
-                        "At least 0.9 x | 0.95 x | Yes")
+                        "Assent: orders per second relative to Seata XA, 16 callers | At least 0.65 x | 0.55 x | **No**",
+                        "At least 0.65 x | 0.95 x | Yes")
                 .doesNotContain("per transfer", "transfers per second");
     }
 
@@ -74,33 +79,18 @@ class StageFiguresTest {
     void comparesEachRoundWithTheSameRoundOfTheBaseline() {
         BuildFigures figures = new BuildFigures();
         for (int speed : List.of(1, 3)) {
-            figures.add(TransferLoad.USUAL, Build.CURRENT, transfers(90 * speed, 600.0 / speed, HttpExchanges.NONE));
-            figures.add(TransferLoad.USUAL, "old", transfers(100 * speed, 750.0 / speed, HttpExchanges.NONE));
+            figures.add(TransferLoad.USUAL, Build.CURRENT, transfers(90 * speed, 600.0 / speed));
+            figures.add(TransferLoad.USUAL, "old", transfers(100 * speed, 750.0 / speed));
         }
 
         figures.report("transfers", "PostgreSQL", report);
         report.printTargets();
 
         assertThat(output.toString(StandardCharsets.UTF_8))
-                .contains("| 16 callers | old | 0.800 (0.800–0.800) |", "At least 0.95 x | 0.90 x | **No**");
-    }
-
-    @Test
-    void onlyTransfersRelativeToAReferenceReleaseHaveATargetForCpuTime() {
-        BuildFigures figures = new BuildFigures();
-        figures.add(TransferLoad.USUAL, Build.CURRENT, transfers(100, 900, HttpExchanges.NONE));
-        figures.add(TransferLoad.USUAL, "Release 0.0.7", transfers(100, 1_000, HttpExchanges.NONE));
-        figures.add(TransferLoad.USUAL, "Release 0.0.8", transfers(100, 1_000, HttpExchanges.NONE));
-        figures.add(ORDERS, Build.CURRENT, transfers(100, 900, HttpExchanges.NONE));
-        figures.add(ORDERS, "Release 0.0.8", transfers(100, 1_000, HttpExchanges.NONE));
-        figures.add(TransferLoad.USUAL, "other", transfers(100, 1_000, HttpExchanges.NONE));
-
-        figures.report("transfers", "PostgreSQL", report);
-        report.printTargets();
-
-        assertThat(output.toString(StandardCharsets.UTF_8))
-                .containsOnlyOnce("At most 0.8 x | 0.90 x | **No**")
-                .containsOnlyOnce("At most 0.95 x | 0.90 x | Yes");
+                .contains(
+                        "| 16 callers | old | 0.800 (0.800–0.800) |",
+                        "At least 0.95 x | 0.90 x | **No**",
+                        "At most 1.05 x | 0.80 x | Yes");
     }
 
     @Test
@@ -111,13 +101,17 @@ class StageFiguresTest {
         assertThat(Ratio.of(Double.NaN, 1)).hasToString("?");
     }
 
-    private static TransferSlice transfers(double rate, double databases, HttpExchanges exchanges) {
-        return new TransferSlice(rate, 0, 0, 0, databases, 0, 0, 0, exchanges);
+    private static TransferSlice transfers(double rate) {
+        return transfers(rate, 1_000);
+    }
+
+    private static TransferSlice transfers(double rate, double databases) {
+        return new TransferSlice(rate, 0, 0, 0, databases, 0, 0, 0, HttpExchanges.NONE);
     }
 
     @Test
     void aConnectionThatBypassesTheDelayFailsTheStage() {
-        NetworkAudit audit = new NetworkAudit();
+        NetworkAudit audit = new NetworkAudit(Duration.ofMillis(2));
         audit.add(List.of(new TcpSocket(1, 2, 2.1), new TcpSocket(2, 1, 2.05)));
         audit.report("production", List.of(2.2), report);
         assertThat(report.hasFailed()).isFalse();
@@ -127,24 +121,6 @@ class StageFiguresTest {
 
         assertThat(report.hasFailed()).isTrue();
         assertThat(output.toString(StandardCharsets.UTF_8)).contains("2 connections", "0.02 ms");
-    }
-
-    @Test
-    void computesRateLatencyAndCpuPerTransferFromTheOutputOfAJtaRun() {
-        TransferSlice slice = TransferSlice.of(
-                JtaTransfers.RunResult.parse("500 12.500 1 java.sql.SQLException: no connection"),
-                2,
-                Map.of(TransferSlice.SERVICES, 1_000.0, TransferSlice.DATABASES, 0.0),
-                Map.of(
-                        TransferSlice.SERVICES,
-                        101_000.0,
-                        TransferSlice.DATABASES,
-                        50_000.0,
-                        TransferSlice.SWITCHES,
-                        4_000.0));
-
-        assertThat(slice).isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100, 8, 0, 0, HttpExchanges.NONE));
-        assertThat(JtaTransfers.RunResult.parse("500 12.500 0 ").failed()).isZero();
     }
 
     @Test
