@@ -1,0 +1,212 @@
+package io.assent.participant;
+
+import io.assent.participant.internal.context.OptionalWork;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.Member;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.Vote;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.greenbytes.http.sfv.BooleanItem;
+import org.greenbytes.http.sfv.IntegerItem;
+import org.greenbytes.http.sfv.Item;
+import org.greenbytes.http.sfv.ListElement;
+import org.greenbytes.http.sfv.Parameters;
+import org.greenbytes.http.sfv.ParseException;
+import org.greenbytes.http.sfv.Parser;
+import org.greenbytes.http.sfv.StringItem;
+import org.greenbytes.http.sfv.TokenItem;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the headers that {@link BranchField} describes. A malformed header causes a {@link
+ * MalformedBranchFieldException}, and unknown parameters are ignored.
+ */
+final class BranchFieldParser {
+
+    /** The item that ends a complete list in {@code Assent-Branch}. */
+    static final String END_MARKER = "end";
+
+    private BranchFieldParser() {}
+
+    /** Parses {@code Assent-Branch}, in which each item is a member or the end marker. */
+    static BranchField.Answer responseHeader(List<String> lines) {
+        List<BranchMember> members = new ArrayList<>();
+        boolean ended = false;
+        boolean unchanged = false;
+        AbortReason refusal = null;
+        String transaction = null;
+        OptionalWork.Result optional = null;
+        for (ListElement<?> element : elements(lines)) {
+            Parameters parameters = element.getParams();
+            transaction = soleTransaction(transaction, string(parameters, "transaction"));
+            optional = optionalResult(parameters); // Only that of the last item counts.
+            if (isEndMarker(element)) {
+                ended = true;
+                unchanged = isSet(parameters, "unchanged");
+            } else {
+                BranchMember branch = member(participant(element).get(), parameters);
+                members.add(branch);
+                AbortReason reason = reasonForNoVote(branch, parameters);
+                if (reason != null) {
+                    refusal = reason;
+                }
+            }
+        }
+        return new BranchField.Answer(members, ended, refusal, transaction, optional, unchanged);
+    }
+
+    /** Returns the reason on the end marker of {@code Assent-Branch}, or null. That marker is the only token item. */
+    static @Nullable String rejection(List<String> lines) {
+        for (ListElement<?> element : elements(lines)) {
+            String reason = element instanceof TokenItem end ? ReasonParameter.read(end.getParams()) : null;
+            if (reason != null) {
+                return reason;
+            }
+        }
+        return null;
+    }
+
+    /** Parses {@code Assent-Waiting}. */
+    static Set<String> participants(List<String> lines) {
+        return elements(lines).stream()
+                .map(element -> participant(element).get())
+                .collect(Collectors.toSet());
+    }
+
+    /** Parses {@code Assent-Branches}, and skips the items without a token. */
+    static List<LiveMember> liveBranches(List<String> lines) {
+        List<LiveMember> branches = new ArrayList<>();
+        for (ListElement<?> element : elements(lines)) {
+            StringItem name = participant(element);
+            String token = string(name.getParams(), "token");
+            if (token != null) {
+                branches.add(new LiveMember(name.get(), token, string(name.getParams(), "endpoint")));
+            }
+        }
+        return branches;
+    }
+
+    private static boolean isEndMarker(ListElement<?> element) {
+        return element instanceof TokenItem token && token.get().equals(END_MARKER);
+    }
+
+    private static boolean isSet(Parameters parameters, String key) {
+        return parameters.get(key) instanceof BooleanItem flag && flag.get();
+    }
+
+    /** Returns the transaction that the earlier items or this item name. They must not name different ones. */
+    private static @Nullable String soleTransaction(@Nullable String ofEarlierItems, @Nullable String ofThisItem) {
+        if (ofThisItem == null) {
+            return ofEarlierItems;
+        }
+        if (ofEarlierItems != null && !ofThisItem.equals(ofEarlierItems)) {
+            throw new MalformedBranchFieldException("it names several transactions", null);
+        }
+        return ofThisItem;
+    }
+
+    /** Returns null unless the member votes NO and says why. */
+    private static @Nullable AbortReason reasonForNoVote(BranchMember branch, Parameters parameters) {
+        String message = branch.member().vote() == Vote.NO ? ReasonParameter.read(parameters) : null;
+        if (message == null) {
+            return null;
+        }
+        AbortReason.Code code = isSet(parameters, "deadlock") ? AbortReason.Code.DEADLOCK : AbortReason.Code.VOTE_NO;
+        return new AbortReason(code, branch.participant(), message);
+    }
+
+    private static OptionalWork.@Nullable Result optionalResult(Parameters parameters) {
+        return switch (parameters.get("optional") instanceof TokenItem token ? token.get() : "") {
+            case "undone" -> OptionalWork.Result.UNDONE;
+            case "kept" -> OptionalWork.Result.KEPT;
+            default -> null;
+        };
+    }
+
+    private static List<ListElement<?>> elements(List<String> lines) {
+        try {
+            return new Parser(lines).parseList().get();
+        } catch (ParseException e) {
+            throw new MalformedBranchFieldException("it is not a structured list", e);
+        }
+    }
+
+    private static StringItem participant(ListElement<?> element) {
+        if (element instanceof StringItem name && Member.isParticipantId(name.get())) {
+            return name;
+        }
+        throw new MalformedBranchFieldException("a member is not a valid participant ID", null);
+    }
+
+    private static BranchMember member(String participant, Parameters parameters) {
+        String endpoint = string(parameters, "endpoint");
+        if (endpoint == null) {
+            throw new MalformedBranchFieldException("the member " + participant + " has no endpoint", null);
+        }
+        Member member = new Member(
+                participant,
+                endpoint,
+                string(parameters, "fallback"),
+                protocols(string(parameters, "protocols")),
+                Boolean.TRUE.equals(parameter(parameters, "one-phase", BooleanItem.class, "a boolean")),
+                string(parameters, "token"),
+                number(parameters, "calls", 0),
+                vote(parameters.get("vote")));
+        Integer seen = number(parameters, "seen", 1);
+        return new BranchMember(member, seen == null ? 1 : seen);
+    }
+
+    /** Returns a parameter's value, or null if it is absent. {@code typeName} names the type in the error message. */
+    private static <T> @Nullable T parameter(
+            Parameters parameters, String key, Class<? extends Item<T>> type, String typeName) {
+        Item<?> item = parameters.get(key);
+        if (item != null && !type.isInstance(item)) {
+            throw new MalformedBranchFieldException("the parameter " + key + " is not " + typeName, null);
+        }
+        return item == null ? null : type.cast(item).get();
+    }
+
+    private static @Nullable String string(Parameters parameters, String key) {
+        return parameter(parameters, key, StringItem.class, "a string");
+    }
+
+    private static @Nullable Integer number(Parameters parameters, String key, int minimum) {
+        Item<?> item = parameters.get(key);
+        if (item == null) {
+            return null;
+        }
+        if (item instanceof IntegerItem number
+                && number.getAsLong() >= minimum
+                && number.getAsLong() <= Integer.MAX_VALUE) {
+            return (int) number.getAsLong();
+        }
+        throw new MalformedBranchFieldException(
+                "the parameter " + key + " is not an integer of at least " + minimum, null);
+    }
+
+    private static List<Protocol> protocols(@Nullable String names) {
+        if (names == null) {
+            return Member.DEFAULT_PROTOCOLS;
+        }
+        List<String> listed = List.of(names.split(" "));
+        return Stream.of(Protocol.values())
+                .filter(protocol -> listed.contains(protocol.name()))
+                .toList();
+    }
+
+    private static @Nullable Vote vote(@Nullable Item<?> item) {
+        if (item == null) {
+            return null;
+        }
+        return switch (String.valueOf(item.get())) {
+            case "yes" -> Vote.YES;
+            case "no" -> Vote.NO;
+            case "read-only" -> Vote.READ_ONLY;
+            default -> throw new MalformedBranchFieldException("the vote is not one of yes, no or read-only", null);
+        };
+    }
+}
