@@ -17,8 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds details to an abort reason that the coordinators cannot know: which responses this service has seen, and why it
- * may have missed others.
+ * Explains why the coordinators have aborted a commit, if the cause is a response that this service has missed. The
+ * coordinators see only that branches or call counts do not match. This service also knows which responses it received.
+ *
+ * <p>A missed response has one of two effects. If no other response has reported its branch, the commit request omits a
+ * branch that the coordinators know, which is a {@code BRANCH_MISMATCH}. Otherwise the branch has executed more calls
+ * than this service has counted, and votes NO.
  */
 final class AbortExplanation {
 
@@ -43,15 +47,18 @@ final class AbortExplanation {
         if (explanation == null) {
             return abort;
         }
-        // The coordinator's message for a mismatch lists the same causes, but with less knowledge.
-        boolean replaces = reason.code() == AbortReason.Code.BRANCH_MISMATCH
+        // For an omitted branch, the coordinator's message lists the same causes, but with less knowledge.
+        boolean branchWasOmitted = reason.code() == AbortReason.Code.BRANCH_MISMATCH
                 && seen.stream().noneMatch(member -> member.participant().equals(reason.branch()));
-        String message = reason.message() == null || replaces ? explanation : reason.message() + ". " + explanation;
+        String message =
+                reason.message() == null || branchWasOmitted ? explanation : reason.message() + ". " + explanation;
         return new TransactionAbortedException(
                 abort.transaction(), new AbortReason(reason.code(), reason.branch(), message));
     }
 
-    /** Adds the enlisted but unseen branch to a mismatch reason in which the coordinator named no branch. */
+    /**
+     * If the reason for a mismatch names no branch, looks for one that the coordinators know and no response reported.
+     */
     private static AbortReason withUnreportedBranch(
             TransactionAbortedException abort, List<BranchMember> seen, CoordinatorClient coordinators) {
         AbortReason reason = abort.reason();
@@ -79,33 +86,48 @@ final class AbortExplanation {
                 .orElse(null);
     }
 
+    /**
+     * Returns the explanation for the branch that the reason names, or null if there is none.
+     *
+     * @param lostCall the last call whose response is known to be lost, or null
+     */
     private static @Nullable String explanation(
             AbortReason reason, List<BranchMember> seen, @Nullable String lostCall) {
         String branch = reason.branch();
         if (branch == null) {
             return null;
         }
-        BranchMember member = find(seen, branch);
-        AbortReason.Code mismatch = member == null ? AbortReason.Code.BRANCH_MISMATCH : AbortReason.Code.VOTE_NO;
-        if (lostCall != null && reason.code() == mismatch) {
-            return "The response to " + lostCall + " was lost, and that call may have used the branch of " + branch
-                    + ". Retry the whole transaction, or make a call that need not take part within TransactionContext.suspend()";
+        BranchMember reported = find(seen, branch);
+        if (reported == null) {
+            if (reason.code() != AbortReason.Code.BRANCH_MISMATCH) {
+                return null;
+            }
+            return lostCall != null ? lostResponse(lostCall, branch) : neverReported(branch);
         }
-        if (member == null) {
-            return reason.code() == AbortReason.Code.BRANCH_MISMATCH
-                    ? branch + " took part in this transaction, but no response reported its branch. Either a proxy"
-                            + " mirrors the call or removes the header " + Headers.BRANCH
-                            + ", the client followed a redirect or retried the call, or a service copied the headers of"
-                            + " its request to another call. " + REMEDY
-                            + ". Do not copy headers that begin with Assent-"
-                    : null;
+        if (lostCall != null && reason.code() == AbortReason.Code.VOTE_NO) {
+            return lostResponse(lostCall, branch);
         }
-        Integer calls = member.member().calls();
-        return calls != null && calls > member.seen()
-                ? branch + " executed " + calls + " calls, but the initiator received responses to only "
-                        + member.seen()
-                        + ". The HTTP client or a proxy retried a call or lost a response. "
-                        + REMEDY
+        Integer executed = reported.member().calls();
+        return executed != null && executed > reported.seen()
+                ? tooFewResponses(branch, executed, reported.seen())
                 : null;
+    }
+
+    private static String lostResponse(String call, String branch) {
+        return "The response to " + call + " was lost, and that call may have used the branch of " + branch
+                + ". Retry the whole transaction, or make a call that need not take part within TransactionContext.suspend()";
+    }
+
+    private static String neverReported(String branch) {
+        return branch + " took part in this transaction, but no response reported its branch. Either a proxy"
+                + " mirrors the call or removes the header " + Headers.BRANCH
+                + ", the client followed a redirect or retried the call, or a service copied the headers of"
+                + " its request to another call. " + REMEDY
+                + ". Do not copy headers that begin with Assent-";
+    }
+
+    private static String tooFewResponses(String branch, int calls, int responses) {
+        return branch + " executed " + calls + " calls, but the initiator received responses to only " + responses
+                + ". The HTTP client or a proxy retried a call or lost a response. " + REMEDY;
     }
 }

@@ -15,11 +15,18 @@ import io.micrometer.observation.ObservationRegistry;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Begins or joins a transaction at the coordinators, and runs work in it. */
+/**
+ * Runs the work of {@link DistributedTransactions} in a transaction at the coordinators. It joins the thread's
+ * transaction, or initiates a new one and lets {@link TransactionCompletion} end it.
+ *
+ * @param local the service's own branches
+ * @param initiator the name of the service, or null
+ */
 record CoordinatedRunner(
         CoordinatorClient coordinators,
         LocalBranches local,
@@ -41,16 +48,7 @@ record CoordinatedRunner(
             throws Throwable {
         TransactionContext existing = TransactionContext.current();
         if (existing == null) {
-            if (settings.propagation() != Propagation.REQUIRES_NEW) {
-                WriteWatch.report("begins its own transaction");
-            }
-            TransactionContext.Scope admitted = local.admitInitiator(settings.timeout());
-            try (admitted) {
-                TransactionContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
-                try (suspended) {
-                    return initiate(settings, key, work);
-                }
-            }
+            return initiateOutermost(settings, key, work);
         }
         if (settings.propagation() == Propagation.REQUIRES_NEW) {
             return initiate(settings, key, work);
@@ -66,6 +64,23 @@ record CoordinatedRunner(
         return join(existing, settings, work);
     }
 
+    private <T extends @Nullable Object> T initiateOutermost(
+            TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        if (settings.propagation() != Propagation.REQUIRES_NEW) {
+            // This transaction would survive the abort of a caller's transaction or saga, which may deserve a warning.
+            WriteWatch.report("begins its own transaction");
+        }
+        TransactionContext.Scope admitted = local.admitInitiator(settings.timeout());
+        try (admitted) {
+            // In an after-commit callback, Spring's finished transaction is still bound, and must not be joined.
+            TransactionContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
+            try (suspended) {
+                return initiate(settings, key, work);
+            }
+        }
+    }
+
     private <T extends @Nullable Object> T join(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
@@ -75,11 +90,7 @@ record CoordinatedRunner(
             return work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                AbortReason reason =
-                        new AbortReason(AbortReason.Code.INITIATOR, null, settings.name() + " failed: " + failure);
-                if (!ContextState.of(context).incoming().deferAbort(reason)) {
-                    ContextState.of(context).setRollbackOnly(reason);
-                }
+                markFailed(ContextState.of(context), settings.name() + " failed: " + failure);
             }
             throw failure;
         } finally {
@@ -88,20 +99,19 @@ record CoordinatedRunner(
         }
     }
 
+    /** Marks the transaction rollback-only. An optional request postpones that, because its work may yet be undone. */
+    private static void markFailed(ContextState state, String message) {
+        AbortReason reason = new AbortReason(AbortReason.Code.INITIATOR, null, message);
+        if (!state.incoming().deferAbort(reason)) {
+            state.setRollbackOnly(reason);
+        }
+    }
+
     private <T extends @Nullable Object> T initiate(
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
         rejectInsideLocalTransaction(settings);
-        // A keyed transaction begins before the work, and its timeout does not include the wait for a duplicate.
-        TransactionId keyed = key == null ? null : begin(settings, key);
-        TransactionContext context = ContextState.initiated(
-                settings.protocol(),
-                settings.timeout(),
-                settings.repeatableCalls(),
-                () -> keyed != null ? keyed : begin(settings, null));
-        if (keyed != null) {
-            TransactionId unused = context.id();
-        }
+        TransactionContext context = key == null ? contextThatBeginsOnFirstUse(settings) : beginWithKey(settings, key);
         Observation observation = Observation.createNotStarted("assent.transaction", observations)
                 .contextualName("transaction " + settings.name())
                 .lowCardinalityKeyValue("protocol", settings.protocol().name().toLowerCase(Locale.ROOT));
@@ -115,6 +125,22 @@ record CoordinatedRunner(
         });
     }
 
+    private TransactionContext contextThatBeginsOnFirstUse(TransactionSettings settings) {
+        return newContext(settings, () -> coordinators.begin(beginRequest(settings), Deadline.in(settings.timeout())));
+    }
+
+    /** Begins the transaction before the work, because the work must not run if the key has already committed. */
+    private TransactionContext beginWithKey(TransactionSettings settings, IdempotencyKey key) {
+        TransactionId id = new KeyedTransactions(coordinators).begin(beginRequest(settings), key, settings.timeout());
+        TransactionContext context = newContext(settings, () -> id);
+        TransactionId unused = context.id(); // Starts the timeout, which thus excludes any wait for a duplicate.
+        return context;
+    }
+
+    private static TransactionContext newContext(TransactionSettings settings, Supplier<TransactionId> begin) {
+        return ContextState.initiated(settings.protocol(), settings.timeout(), settings.repeatableCalls(), begin);
+    }
+
     private <T extends @Nullable Object> T runAndComplete(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
@@ -126,10 +152,10 @@ record CoordinatedRunner(
             try {
                 result = runInLocalScope(context, work);
             } catch (Throwable failure) {
-                completion.complete(settings.rollbackOn(), failure);
+                completion.completeAfterException(failure, settings.rollbackOn());
                 throw failure;
             }
-            completion.complete();
+            completion.completeAfterReturn();
             return result;
         } catch (Throwable failure) {
             completion.abortUnlessRequested(failure);
@@ -147,7 +173,8 @@ record CoordinatedRunner(
         try {
             return work.run(context);
         } finally {
-            entered.close(); // Its failure must replace an exception that would let the transaction commit.
+            // Not try-with-resources: a failure to close must replace the work's exception, which might allow a commit.
+            entered.close();
         }
     }
 
@@ -161,13 +188,10 @@ record CoordinatedRunner(
         }
     }
 
-    private TransactionId begin(TransactionSettings settings, @Nullable IdempotencyKey key) {
+    private BeginRequest beginRequest(TransactionSettings settings) {
         Map<String, @Nullable String> labels =
                 settings.labels().isEmpty() ? null : new HashMap<String, @Nullable String>(settings.labels());
-        BeginRequest request = new BeginRequest(
+        return new BeginRequest(
                 settings.protocol().name(), settings.timeout().toString(), settings.name(), initiator, labels);
-        return key == null
-                ? coordinators.begin(request, Deadline.in(settings.timeout()))
-                : new KeyedTransactions(coordinators).begin(request, key, settings.timeout());
     }
 }

@@ -16,7 +16,8 @@ import org.springframework.transaction.PlatformTransactionManager;
 
 /**
  * Internal: executes work in a distributed transaction. Begins or joins the transaction, collects the branches reported
- * by downstream responses, and requests commit or abort. This class is thread-safe.
+ * by downstream responses, and requests commit or abort. Both {@link DistributedTransactional} and {@link
+ * DistributedTransactionTemplate} run their work through it. This class is thread-safe.
  *
  * @hidden
  */
@@ -109,6 +110,7 @@ public final class DistributedTransactions {
         try {
             return runner.run(settings, key, work);
         } catch (Throwable failure) {
+            // Spring could take a called service's broken connection for a disconnect of this service's own client.
             MistakenDisconnects.record(failure);
             throw failure;
         }
@@ -125,7 +127,8 @@ public final class DistributedTransactions {
             });
         } catch (TransactionAlreadyCommittedException e) {
             if (started.get()) {
-                throw e; // It came from a nested transaction, and has aborted this one.
+                // The work ran, so the exception is about the key of a nested transaction, and not about this key.
+                throw e;
             }
         }
     }

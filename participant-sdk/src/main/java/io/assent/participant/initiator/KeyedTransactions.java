@@ -22,9 +22,11 @@ import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
- * Begins the transaction for an idempotency key. A coordinator binds a key to one transaction, so each attempt uses the
- * key with its number appended. An attempt begins only after all earlier ones are known to have aborted, and therefore
- * at most one commits.
+ * Begins the transaction for an idempotency key, so that at most one transaction with that key commits.
+ *
+ * <p>A coordinator binds a key to one transaction, even if that aborts, but the application must be able to retry after
+ * an abort. Each attempt therefore has a key of its own: {@code <hash>-1}, {@code <hash>-2} and so on. Every call walks
+ * through these from the first, and begins a new attempt only after all earlier ones are known to have aborted.
  */
 record KeyedTransactions(CoordinatorClient coordinators) {
 
@@ -45,15 +47,7 @@ record KeyedTransactions(CoordinatorClient coordinators) {
      * @throws TransactionInProgressException if an earlier attempt is still undecided after the timeout
      */
     TransactionId begin(BeginRequest plain, IdempotencyKey key, Duration timeout) {
-        String fingerprint = key.fingerprint();
-        BeginRequest request = fingerprint == null
-                ? plain
-                : new BeginRequest(
-                        plain.protocol(),
-                        plain.timeout(),
-                        plain.name(),
-                        plain.initiator(),
-                        withFingerprint(plain.labels(), fingerprint));
+        BeginRequest request = withFingerprint(plain, key.fingerprint());
         String prefix = hash(plain.initiator() + "\n" + key.value()) + "-";
         Deadline waitUntil = Deadline.in(timeout.plus(GRACE));
         for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
@@ -63,7 +57,7 @@ record KeyedTransactions(CoordinatorClient coordinators) {
                 return id;
             }
             TransactionView decided = awaitOutcome(id, begun.transaction(), waitUntil);
-            TransactionCompletion.reportHeuristics(decided);
+            MixedOutcomes.throwIfUnresolved(decided);
             if (!Outcome.ABORTED.name().equals(decided.outcome())) {
                 throw new TransactionAlreadyCommittedException(id);
             }
@@ -72,11 +66,15 @@ record KeyedTransactions(CoordinatorClient coordinators) {
                 + " aborted, and none has committed. Fix the cause, then retry with a new key.");
     }
 
-    private static Map<String, @Nullable String> withFingerprint(
-            @Nullable Map<String, @Nullable String> labels, String fingerprint) {
-        Map<String, @Nullable String> all = labels == null ? new HashMap<>() : new HashMap<>(labels);
-        all.put(FINGERPRINT_LABEL, hash(fingerprint));
-        return all;
+    /** Adds the fingerprint as a label, because a coordinator rejects a known key whose request has other labels. */
+    private static BeginRequest withFingerprint(BeginRequest plain, @Nullable String fingerprint) {
+        if (fingerprint == null) {
+            return plain;
+        }
+        Map<String, @Nullable String> existing = plain.labels();
+        Map<String, @Nullable String> labels = existing == null ? new HashMap<>() : new HashMap<>(existing);
+        labels.put(FINGERPRINT_LABEL, hash(fingerprint));
+        return new BeginRequest(plain.protocol(), plain.timeout(), plain.name(), plain.initiator(), labels);
     }
 
     private TransactionView awaitOutcome(TransactionId id, TransactionView first, Deadline until) {

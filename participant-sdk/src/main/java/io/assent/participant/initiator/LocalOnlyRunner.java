@@ -18,10 +18,14 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Runs work in a local Spring transaction, without coordinators. Idempotency keys are ignored. */
+/**
+ * Runs the work of {@link DistributedTransactions} in a local Spring transaction, for tests without coordinators. The
+ * work still has a {@link TransactionContext}, with a made-up ID. Idempotency keys are ignored.
+ */
 record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) implements TransactionRunner {
 
-    private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
+    /** Stands in for the key with which a coordinator issues transaction IDs. */
+    private static final IncarnationKey DUMMY_KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
     @Override
     public <T extends @Nullable Object> T run(
@@ -29,6 +33,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
             throws Throwable {
         boolean requiresNew = settings.propagation() == Propagation.REQUIRES_NEW;
         TransactionContext existing = requiresNew ? null : TransactionContext.current();
+        boolean initiates = existing == null;
         TransactionContext context = existing != null ? existing : newContext(settings);
         PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactions::new);
         TransactionStatus status = local.getTransaction(new DefaultTransactionDefinition(
@@ -36,7 +41,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
                         ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
                         : TransactionDefinition.PROPAGATION_REQUIRED));
         TransactionContext.Scope scope =
-                existing != null ? ContextState.of(context).join() : context.bind();
+                initiates ? context.bind() : ContextState.of(context).join();
         T result;
         try {
             result = work.run(context);
@@ -47,31 +52,38 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
             throw failure;
         } finally {
             scope.close();
-            if (existing == null && TransactionSynchronizationManager.isSynchronizationActive()) {
-                ContextState.of(context)
-                        .synchronizations()
-                        .forEach(TransactionSynchronizationManager::registerSynchronization);
+            if (initiates) {
+                passCallbacksToSpring(context);
             }
             if (context.isRollbackOnly()) {
                 status.setRollbackOnly();
             }
-            local.commit(status);
+            local.commit(status); // Spring rolls back instead if the status is rollback-only.
         }
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
-        if (existing == null && reason != null && !ContextState.of(context).isRollbackDeliberate()) {
+        if (initiates && reason != null && !ContextState.of(context).isRollbackDeliberate()) {
             throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
         }
         return result;
     }
 
+    private static void passCallbacksToSpring(TransactionContext context) {
+        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+            ContextState.of(context)
+                    .synchronizations()
+                    .forEach(TransactionSynchronizationManager::registerSynchronization);
+        }
+    }
+
     private static TransactionContext newContext(TransactionSettings settings) {
+        // The ID only has to be well formed and unique, so one of its parts is random and the others are arbitrary.
         TransactionId.Birth birth =
                 new TransactionId.Birth(0, ThreadLocalRandom.current().nextLong(), 1, 1);
         return ContextState.initiated(
                 settings.protocol(),
                 settings.timeout(),
                 settings.repeatableCalls(),
-                () -> TransactionId.issue(birth, settings.protocol(), 0, KEY));
+                () -> TransactionId.issue(birth, settings.protocol(), 0, DUMMY_KEY));
     }
 
     /** Gives an application without a transaction manager the callbacks of a transaction. */

@@ -1,6 +1,5 @@
 package io.assent.participant.initiator;
 
-import io.assent.participant.BranchMember;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.ContextState;
@@ -12,12 +11,9 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.context.FailedCall;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.api.BranchView;
-import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionView;
 import io.assent.protocol.wire.AbortLabel;
@@ -32,11 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.OrderComparator;
-import org.springframework.transaction.HeuristicCompletionException;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.util.ClassUtils;
 
-/** Commits or aborts one transaction that this service has initiated, and runs its callbacks. */
+/**
+ * Commits or aborts one transaction that this service has initiated, and runs its callbacks.
+ *
+ * <p>{@link CoordinatedRunner} calls {@link #completeAfterReturn} or {@link #completeAfterException} when the
+ * initiating method ends, and finally {@link #afterCompletion}. All of this happens on the initiating thread.
+ */
 final class TransactionCompletion {
 
     /** How long after the deadline the outcome is still requested. */
@@ -49,12 +48,17 @@ final class TransactionCompletion {
     private final ObservationRegistry observations;
     private final TransactionContext context;
     private final ContextState state;
+
+    /** The service's name in the messages that operators see. */
     private final String initiator;
+
+    /** The outcome as far as it is known, for the callbacks. */
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
-    private boolean completing;
+
+    private boolean beforeCompletionHasRun;
 
     /** Whether a commit or abort request may have been sent. */
-    private boolean requested;
+    private boolean outcomeRequested;
 
     TransactionCompletion(
             CoordinatorClient coordinators,
@@ -70,16 +74,18 @@ final class TransactionCompletion {
         this.state = ContextState.of(context);
     }
 
-    /** Completes a transaction whose work threw the given exception. */
-    void complete(Predicate<Throwable> rollbackOn, Throwable failure) {
-        abortIfVictim(failure);
-        abortIfEndedByDeadline(failure);
+    /**
+     * Completes a transaction whose work has thrown an exception. As in Spring, the rollback rules may let it commit.
+     */
+    void completeAfterException(Throwable failure, Predicate<Throwable> rollbackOn) {
+        abortAndThrowIfDeadlockVictim(failure);
+        abortAndThrowIfEndedByDeadline(failure);
         try {
             if (rollbackOn.test(failure)) {
-                abort(abortMessage(failure));
-                attachFirstCause(failure);
+                abortBecauseOf(failure);
+                AbortMessages.attachFailedCall(context, failure);
             } else {
-                complete();
+                completeAfterReturn();
             }
         } catch (RuntimeException e) {
             e.addSuppressed(failure);
@@ -87,83 +93,54 @@ final class TransactionCompletion {
         }
     }
 
-    /** Completes a transaction whose work did not fail. */
-    void complete() {
+    /** Commits the transaction, or aborts it if it is or becomes rollback-only. */
+    void completeAfterReturn() {
         beforeCommit();
-        abortIfVictim(null);
+        abortAndThrowIfDeadlockVictim(null);
         beforeCompletion();
         state.rejectCallsInFlight();
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
-            prepareLocally();
+            prepareOwnBranches();
         }
         state.end();
-        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        AbortReason rollbackOnlyReason = context.rollbackOnlyReason().orElse(null);
         TransactionId transaction = context.idIfBegun().orElse(null);
-        if (reason != null) {
-            abort(abortMessage(null));
+        if (rollbackOnlyReason != null) {
+            abortAsMarked();
             if (!state.isRollbackDeliberate()) {
-                throw new TransactionAbortedException(transaction, reason);
+                throw new TransactionAbortedException(transaction, rollbackOnlyReason);
             }
         } else if (transaction != null) {
             commit(transaction);
         } else {
-            status = TransactionSynchronization.STATUS_COMMITTED;
+            status = TransactionSynchronization.STATUS_COMMITTED; // It never began, so there is nothing to commit.
         }
     }
 
-    /** Gives every victim the same exception, wherever its wait was cancelled, so that a retry can select it. */
-    private void abortIfVictim(@Nullable Throwable failure) {
+    /**
+     * Ends a transaction that was chosen to break a deadlock. The exception is the same in whichever service the lock
+     * wait was cancelled, so that the application can retry on one exception type.
+     */
+    private void abortAndThrowIfDeadlockVictim(@Nullable Throwable failure) {
         if (state.isDeadlockVictim()) {
             String message = context.rollbackOnlyReason().orElseThrow().message();
-            abort(abortMessage(null));
+            abortAsMarked();
             throw new DistributedDeadlockException(
                     message + ". The transaction has aborted and can be retried.", failure);
         }
     }
 
-    /** Reports the timeout instead of the data access exception that it has caused (rule P15). */
-    private void abortIfEndedByDeadline(Throwable failure) {
+    /**
+     * At the deadline, the SDK rejects a branch's further statements (rule P15), so the work fails with a data access
+     * exception. This reports the timeout instead.
+     */
+    private void abortAndThrowIfEndedByDeadline(Throwable failure) {
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
         if (reason != null
                 && reason.code() == AbortReason.Code.TIMEOUT
                 && NestedExceptionUtils.getRootCause(failure) instanceof BranchRefusedException) {
-            abort(abortMessage(null));
+            abortAsMarked();
             throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason, failure);
-        }
-    }
-
-    /**
-     * Names the first failure, which is that of a call to another service or else this service's own.
-     *
-     * @param thrown the exception that aborts the transaction, or null if it is only marked rollback-only
-     */
-    private String abortMessage(@Nullable Throwable thrown) {
-        AbortReason reason = context.rollbackOnlyReason().orElse(AbortReason.of(AbortReason.Code.INITIATOR));
-        String text = thrown == null ? reason.message() : thrown.toString();
-        FailedCall call = state.outgoing().causeOfAbort(thrown).orElse(null);
-        if (call != null) {
-            return call.label().before(call.explanation() != null ? call.explanation() : text);
-        }
-        String failure = reason.code() == AbortReason.Code.INITIATOR
-                ? "rollback-only"
-                : reason.code().name();
-        if (thrown != null && reason.code() != AbortReason.Code.TIMEOUT) {
-            failure = ClassUtils.getShortName(thrown.getClass());
-        }
-        return new AbortLabel(initiator, failure).before(text);
-    }
-
-    /**
-     * Adds a called service's explanation to the application's exception, which may only report a retry or a status. An
-     * exception that is thrown repeatedly must not grow.
-     */
-    private void attachFirstCause(Throwable thrown) {
-        FailedCall call = state.outgoing().causeOfAbort(thrown).orElse(null);
-        if (call != null && call.explanation() != null && thrown.getSuppressed().length == 0) {
-            thrown.addSuppressed(new TransactionAbortedException(
-                    context.idIfBegun().orElse(null),
-                    new AbortReason(
-                            AbortReason.Code.INITIATOR, null, call.label().before(call.explanation()))));
         }
     }
 
@@ -174,25 +151,28 @@ final class TransactionCompletion {
         try {
             TransactionContext.Scope entered = local.enter(context);
             try (entered) {
-                // A callback may register further ones.
-                for (int next = 0; next < state.synchronizations().size(); ) {
+                // A callback may register further ones, which then run in another round.
+                int done = 0;
+                while (done < state.synchronizations().size()) {
                     List<TransactionSynchronization> all = state.synchronizations();
-                    sorted(all.subList(next, all.size())).forEach(callback -> callback.beforeCommit(false));
-                    next = all.size();
+                    sorted(all.subList(done, all.size())).forEach(callback -> callback.beforeCommit(false));
+                    done = all.size();
                 }
             }
         } catch (RuntimeException | Error e) {
-            abortIfVictim(e);
-            abort(abortMessage(e));
+            abortAndThrowIfDeadlockVictim(e);
+            abortBecauseOf(e);
             throw e;
         }
     }
 
     /** Runs the callbacks that precede a commit and an abort alike, once. As in Spring, a failure is only logged. */
     private void beforeCompletion() {
-        boolean first = !completing;
-        completing = true;
-        if (!first || state.synchronizations().isEmpty()) {
+        if (beforeCompletionHasRun) {
+            return;
+        }
+        beforeCompletionHasRun = true;
+        if (state.synchronizations().isEmpty()) {
             return;
         }
         TransactionContext.Scope entered = local.enter(context);
@@ -207,10 +187,10 @@ final class TransactionCompletion {
         }
     }
 
-    /** Aborts after a failure that has kept the completion from requesting any outcome. */
+    /** Aborts if the completion itself has failed before it could request a commit or an abort. */
     void abortUnlessRequested(Throwable failure) {
-        if (!requested && status == TransactionSynchronization.STATUS_UNKNOWN) {
-            abort(abortMessage(failure));
+        if (!outcomeRequested && status == TransactionSynchronization.STATUS_UNKNOWN) {
+            abortBecauseOf(failure);
         }
     }
 
@@ -224,7 +204,7 @@ final class TransactionCompletion {
         return callbacks.stream().sorted(OrderComparator.INSTANCE).toList();
     }
 
-    private void prepareLocally() {
+    private void prepareOwnBranches() {
         try {
             state.workedLocally(local.prepare(context));
         } catch (RuntimeException e) {
@@ -236,12 +216,12 @@ final class TransactionCompletion {
 
     private void commit(TransactionId transaction) {
         Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
-        requested = true;
+        outcomeRequested = true;
         try {
             TransactionView committed =
                     observe("commit", () -> coordinators.commit(transaction, state.commitMembers(), until));
             state.committed();
-            reportHeuristics(committed);
+            MixedOutcomes.throwIfUnresolved(committed);
             status = TransactionSynchronization.STATUS_COMMITTED;
         } catch (TransactionAbortedException e) {
             status = TransactionSynchronization.STATUS_ROLLED_BACK;
@@ -250,20 +230,30 @@ final class TransactionCompletion {
                     ? new DistributedDeadlockException(String.valueOf(e.getMessage()), e)
                     : AbortExplanation.explain(e, context, coordinators);
         } catch (CoordinatorRefusedException e) {
-            Outcome outcome = abortAfterRejection(transaction, until);
-            if (outcome == Outcome.ABORTED) {
-                status = TransactionSynchronization.STATUS_ROLLED_BACK;
-                local.rollBack(context);
-                throw e;
-            }
-            if (e.type().orElse(null) == ProblemType.BRANCH_MISMATCH) {
-                throw committedByAnotherClient(transaction, e.problem().current());
-            }
-            status = TransactionSynchronization.STATUS_COMMITTED;
+            resolveRejectedCommit(transaction, e, until);
         }
     }
 
-    /** An earlier commit request may have succeeded although its response was lost. The abort request reveals that. */
+    /**
+     * A rejection does not prove that the transaction has aborted: an earlier commit request may have succeeded
+     * although its response was lost. An abort request reveals the outcome.
+     */
+    private void resolveRejectedCommit(
+            TransactionId transaction, CoordinatorRefusedException rejection, Deadline until) {
+        Outcome outcome = abortAfterRejection(transaction, until);
+        if (outcome == Outcome.ABORTED) {
+            status = TransactionSynchronization.STATUS_ROLLED_BACK;
+            local.rollBack(context);
+            throw rejection;
+        }
+        boolean committedWithOtherBranches = rejection.type().orElse(null) == ProblemType.BRANCH_MISMATCH;
+        if (committedWithOtherBranches) {
+            throw MixedOutcomes.committedByAnotherClient(
+                    transaction, state, rejection.problem().current());
+        }
+        status = TransactionSynchronization.STATUS_COMMITTED;
+    }
+
     private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {
         try {
             return coordinators.abort(
@@ -286,45 +276,13 @@ final class TransactionCompletion {
                 .observe(request);
     }
 
-    /** Fails if a branch has ended differently from the transaction and no operator has resolved that. */
-    static void reportHeuristics(TransactionView transaction) {
-        List<HeuristicView> unresolved = transaction.heuristics().stream()
-                .filter(heuristic -> !Boolean.TRUE.equals(heuristic.resolved()))
-                .toList();
-        if (!unresolved.isEmpty()) {
-            throw mixedOutcome(
-                    transaction.id(),
-                    Outcome.ABORTED.name().equals(transaction.outcome()) ? "aborted" : "committed",
-                    "but some branches have a different outcome and need an operator's attention: " + unresolved);
-        }
+    /** Aborts for the reason that has made the transaction rollback-only. */
+    private void abortAsMarked() {
+        abort(AbortMessages.describe(context, initiator, null));
     }
 
-    /**
-     * Creates the exception for a commit that another client requested, as any client that knows the id can. Branches
-     * that its request did not list are rolled back (L2).
-     */
-    private RuntimeException committedByAnotherClient(TransactionId transaction, @Nullable TransactionView decided) {
-        List<String> participants =
-                state.answerMembers().stream().map(BranchMember::participant).toList();
-        String committedBranches = decided == null
-                ? ""
-                : " for "
-                        + decided.branches().stream()
-                                .map(BranchView::participant)
-                                .toList();
-        return mixedOutcome(
-                transaction.toString(),
-                "committed",
-                "because another client requested the commit" + committedBranches
-                        + ", while the initiator's calls created branches in " + participants
-                        + ". An operator must reconcile their data. Grant the INITIATOR role only to services"
-                        + " that need it.");
-    }
-
-    private static RuntimeException mixedOutcome(String transaction, String outcome, String detail) {
-        return new HeuristicCompletionException(
-                HeuristicCompletionException.STATE_MIXED,
-                new IllegalStateException("Transaction " + transaction + " " + outcome + ", " + detail));
+    private void abortBecauseOf(Throwable failure) {
+        abort(AbortMessages.describe(context, initiator, failure));
     }
 
     /** Aborts on a best-effort basis. Anything that cannot be reached aborts when the transaction times out. */
@@ -336,26 +294,29 @@ final class TransactionCompletion {
             LOG.warn("Failed to roll back the initiator's own branch: transaction={}", context.idIfBegun(), e);
         }
         state.end();
-        requested = true;
-        context.idIfBegun().ifPresent(transaction -> {
-            Outcome outcome = null;
-            try {
-                outcome = observe(
-                        "abort",
-                        () -> state.isDeadlockVictim()
-                                ? coordinators.abortAsVictim(
-                                        transaction, message, state.commitMembers(), context.deadline())
-                                : coordinators.abort(transaction, message, state.commitMembers(), context.deadline()));
-            } catch (RuntimeException e) {
-                LOG.warn(
-                        "The abort request failed. The transaction will abort when it times out: transaction={}",
-                        transaction,
-                        e);
-            }
-            if (outcome == Outcome.COMMITTED) {
-                throw committedByAnotherClient(transaction, null);
-            }
-        });
+        outcomeRequested = true;
+        TransactionId transaction = context.idIfBegun().orElse(null);
+        if (transaction != null && requestAbort(transaction, message) == Outcome.COMMITTED) {
+            throw MixedOutcomes.committedByAnotherClient(transaction, state, null);
+        }
         status = TransactionSynchronization.STATUS_ROLLED_BACK;
+    }
+
+    /** Returns the outcome, or null if the request has failed. */
+    private @Nullable Outcome requestAbort(TransactionId transaction, String message) {
+        try {
+            return observe(
+                    "abort",
+                    () -> state.isDeadlockVictim()
+                            ? coordinators.abortAsVictim(
+                                    transaction, message, state.commitMembers(), context.deadline())
+                            : coordinators.abort(transaction, message, state.commitMembers(), context.deadline()));
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "The abort request failed. The transaction will abort when it times out: transaction={}",
+                    transaction,
+                    e);
+            return null;
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.RollbackOnlyBridge;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.advice.TransactionalInvoker;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -31,7 +32,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
-/** The advice of {@link DistributedTransactional}. */
+/**
+ * Runs each {@link DistributedTransactional} method through {@link DistributedTransactions}. It reads a method's
+ * annotation once, and evaluates the expressions for the key and the labels on every call.
+ */
 public final class DistributedTransactionInterceptor implements MethodInterceptor {
 
     private final Supplier<DistributedTransactions> transactions;
@@ -39,13 +43,23 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
     private final SpringTransactions spring;
     private final MethodCache<AnnotatedMethod> methods = new MethodCache<>(this::read);
 
+    /**
+     * The parsed annotation of one method.
+     *
+     * @param invoker gives the method a Spring transaction status, through which it can call {@code setRollbackOnly()}
+     */
     private record AnnotatedMethod(
             TransactionSettings settings,
             @Nullable IdempotencyKeyExpression key,
             @Nullable LabelExpressions labels,
             TransactionalInvoker invoker) {}
 
-    /** Creates the advice, which obtains the transactions when a method is first called. */
+    /**
+     * Creates the advice.
+     *
+     * @param transactions resolved when a method is first called
+     * @param placeholders resolves placeholders in annotations
+     */
     public DistributedTransactionInterceptor(
             Supplier<DistributedTransactions> transactions,
             StringValueResolver placeholders,
@@ -61,8 +75,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         IdempotencyKey key = method.key() == null ? null : method.key().evaluate(invocation);
         TransactionSettings settings =
                 method.labels() == null ? method.settings() : method.labels().addTo(method.settings(), invocation);
-        DistributedTransactions.Work<@Nullable Object> work = context -> method.invoker()
-                .invoke(invocation, () -> requireFinished(invocation.proceed(), method.settings(), context));
+        DistributedTransactions.Work<@Nullable Object> work = context -> proceed(method, invocation, context);
         if (invocation.getMethod().getReturnType() == void.class) {
             transactions.get().runWithoutResult(settings, key, work);
             return null;
@@ -70,12 +83,19 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         return transactions.get().run(settings, key, work);
     }
 
+    private static @Nullable Object proceed(
+            AnnotatedMethod method, MethodInvocation invocation, TransactionContext context) throws Throwable {
+        ThrowingCall body = () -> requireFinished(invocation.proceed(), method.settings(), context);
+        return method.invoker().invoke(invocation, body);
+    }
+
     private AnnotatedMethod read(MethodInvocation invocation) {
         Class<?> type = SpringTransactions.targetClass(invocation);
         Method specific = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
         DistributedTransactional annotation = AnnotationPointcuts.require(invocation, DistributedTransactional.class);
         String name = type.getSimpleName() + "." + specific.getName();
-        if (returnsBeforeItIsDone(specific.getReturnType()) && !AnnotationPointcuts.isAsyncWithFuture(type, specific)) {
+        // An @Async method has to return a future, but does its work before that. requireFinished checks the result.
+        if (isAsynchronous(specific.getReturnType()) && !AnnotationPointcuts.isAsyncWithFuture(type, specific)) {
             throw new IllegalStateException("@DistributedTransactional on " + name
                     + " cannot work: the method returns before its work is done; return the result itself");
         }
@@ -88,23 +108,20 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                 annotation.propagation(),
                 annotation.repeatableCalls(),
                 rollbackOn);
-        return new AnnotatedMethod(
-                settings,
-                annotation.idempotencyKey().isEmpty()
-                        ? null
-                        : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific),
-                annotation.labels().length == 0 ? null : LabelExpressions.parse(annotation.labels(), specific),
-                spring.invoker(
-                        new RollbackOnlyBridge(name, ClassUtils.getQualifiedMethodName(specific, type)),
-                        TransactionDefinition.withDefaults(),
-                        rollbackOn));
+        IdempotencyKeyExpression key = annotation.idempotencyKey().isEmpty()
+                ? null
+                : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific);
+        LabelExpressions labels =
+                annotation.labels().length == 0 ? null : LabelExpressions.parse(annotation.labels(), specific);
+        RollbackOnlyBridge bridge = new RollbackOnlyBridge(name, ClassUtils.getQualifiedMethodName(specific, type));
+        TransactionalInvoker invoker = spring.invoker(bridge, TransactionDefinition.withDefaults(), rollbackOn);
+        return new AnnotatedMethod(settings, key, labels, invoker);
     }
 
     /** Aborts the transaction, regardless of the rollback rules, if the result represents unfinished work. */
     private static @Nullable Object requireFinished(
             @Nullable Object result, TransactionSettings settings, TransactionContext context) {
-        if (result == null
-                || (result instanceof Future<?> future ? future.isDone() : !returnsBeforeItIsDone(result.getClass()))) {
+        if (result == null || isFinished(result)) {
             return result;
         }
         String problem = "The @DistributedTransactional method " + settings.name() + " returned a "
@@ -114,7 +131,11 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         throw new IllegalTransactionStateException(problem);
     }
 
-    private static boolean returnsBeforeItIsDone(Class<?> type) {
+    private static boolean isFinished(Object result) {
+        return result instanceof Future<?> future ? future.isDone() : !isAsynchronous(result.getClass());
+    }
+
+    private static boolean isAsynchronous(Class<?> type) {
         return CompletionStage.class.isAssignableFrom(type)
                 || Flow.Publisher.class.isAssignableFrom(type)
                 || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
