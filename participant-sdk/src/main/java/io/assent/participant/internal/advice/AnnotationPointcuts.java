@@ -6,9 +6,7 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.HashSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
@@ -19,64 +17,57 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.ComposablePointcut;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Async;
-import org.springframework.util.ReflectionUtils;
 
-/** The methods to which the SDK's annotations apply. */
+/**
+ * Finds the SDK's annotations on an application's beans. Advisors use the pointcuts to select methods, and their
+ * interceptors then look up the annotation of an invoked method.
+ */
 public final class AnnotationPointcuts {
 
     /** Methods with {@code @DistributedTransactional}, on themselves or on their class. */
-    public static final Pointcut DISTRIBUTED = of(DistributedTransactional.class);
+    public static final Pointcut DISTRIBUTED = onMethodOrClass(DistributedTransactional.class);
 
     /** Methods with {@code @Branch}, on themselves or on their class. */
-    public static final Pointcut BRANCH = of(Branch.class);
-
-    private static final ClassValue<Set<String>> MENTIONED = new ClassValue<>() {
-        @Override
-        protected Set<String> computeValue(Class<?> type) {
-            return findAnnotations(type);
-        }
-    };
+    public static final Pointcut BRANCH = onMethodOrClass(Branch.class);
 
     private AnnotationPointcuts() {}
 
-    private static Pointcut of(Class<? extends Annotation> annotation) {
-        return inClassesThatMention(
-                annotation,
-                new ComposablePointcut(new AnnotationMatchingPointcut(annotation, true))
-                        .union(new AnnotationMatchingPointcut(null, annotation, true)));
+    private static Pointcut onMethodOrClass(Class<? extends Annotation> annotation) {
+        Pointcut onClass = new AnnotationMatchingPointcut(annotation, /* checkInherited= */ true);
+        return inClassesThatMention(annotation, new ComposablePointcut(onClass).union(onMethodOnly(annotation)));
+    }
+
+    private static Pointcut onMethodOnly(Class<? extends Annotation> annotation) {
+        return new AnnotationMatchingPointcut(null, annotation, /* checkInherited= */ true);
     }
 
     /** Returns the methods that have or inherit the annotation. */
     public static Pointcut methodsWith(Class<? extends Annotation> annotation) {
-        return inClassesThatMention(annotation, new AnnotationMatchingPointcut(null, annotation, true));
+        return inClassesThatMention(annotation, onMethodOnly(annotation));
     }
 
-    /** Spares each advisor a search of every method of every bean, which slows the application's startup. */
+    /**
+     * Restricts a pointcut to the classes that have the annotation somewhere. Each advisor would otherwise search every
+     * method of every bean, which slows the application's startup.
+     */
     private static Pointcut inClassesThatMention(Class<? extends Annotation> annotation, Pointcut methods) {
         return new ComposablePointcut(type -> mentions(type, annotation.getName()::equals), methods.getMethodMatcher());
     }
 
-    /** Returns whether the type, a supertype or one of their methods has an annotation or meta-annotation of such a name. */
+    /**
+     * Returns whether the type, a supertype or one of their methods has a matching annotation or meta-annotation.
+     *
+     * @param annotation tests the qualified name of an annotation
+     */
     public static boolean mentions(Class<?> type, Predicate<String> annotation) {
-        return MENTIONED.get(type).stream().anyMatch(annotation);
+        return AnnotationNames.in(type).stream().anyMatch(annotation);
     }
 
-    private static Set<String> findAnnotations(Class<?> type) {
-        Set<String> names = new HashSet<>();
-        if (!type.getName().startsWith("java.")) {
-            Stream.<AnnotatedElement>concat(Stream.of(type), Stream.of(ReflectionUtils.getDeclaredMethods(type)))
-                    .filter(element -> element.getDeclaredAnnotations().length > 0)
-                    .flatMap(element -> MergedAnnotations.from(element).stream())
-                    .forEach(found -> names.add(found.getType().getName()));
-            Stream.<Class<?>>concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                    .forEach(supertype -> names.addAll(MENTIONED.get(supertype)));
-        }
-        return Set.copyOf(names);
-    }
-
-    /** Returns the annotation of the invoked method, which a Spring Data repository has only on its interface. */
+    /**
+     * Returns the annotation of the invoked method. It looks at the implementation first and then at the method as it
+     * was called, because a Spring Data repository has the annotation only on its interface.
+     */
     public static <A extends Annotation> Optional<A> onMethod(MethodInvocation invocation, Class<A> annotation) {
         Method method = invocation.getMethod();
         return first(
@@ -107,13 +98,15 @@ public final class AnnotationPointcuts {
         return DISTRIBUTED.getMethodMatcher().matches(method, type);
     }
 
-    /** Returns whether the method passes its result to the advice of {@link Async} in a future. */
+    /** Returns whether the method is {@link Async} and returns a future, which then only wraps its result. */
     public static boolean isAsyncWithFuture(Class<?> type, Method method) {
         return (method.getReturnType() == Future.class || method.getReturnType() == CompletableFuture.class)
                 && first(Async.class, Stream.of(method, type)).isPresent();
     }
 
-    /** Returns whether a class proxy can advise the type. A final method would run on the proxy, whose fields are empty. */
+    /**
+     * Returns whether a class proxy can advise the type. A final method would run on the proxy, whose fields are empty.
+     */
     public static boolean canBeSubclassed(Class<?> type) {
         return !Modifier.isFinal(type.getModifiers())
                 && Stream.of(type.getMethods())

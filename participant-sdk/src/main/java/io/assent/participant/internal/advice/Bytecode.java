@@ -11,15 +11,18 @@ import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.core.io.ClassPathResource;
 
-/** Reads the instructions of an application's methods. */
+/** Reads the class file of an application's class with ASM, for the checks that need to know what a method calls. */
 public final class Bytecode {
 
     private Bytecode() {}
 
     /**
-     * Visits the methods of the class with this internal name. A generated class has no file, and is skipped.
+     * Visits the instructions of a class's methods. A class whose file is missing or unreadable is skipped, as a
+     * generated class is.
      *
-     * @param methods maps a method's access flags and its name with descriptor to its visitor, or to null to skip it
+     * @param type the JVM's internal name of the class, such as {@code com/example/Orders}
+     * @param methods returns the visitor for a method, or null to skip it. It receives the method's access flags, and
+     *     its name followed by its descriptor, such as {@code place(J)V}
      */
     public static void read(
             String type, @Nullable ClassLoader loader, BiFunction<Integer, String, @Nullable MethodVisitor> methods) {
@@ -41,7 +44,7 @@ public final class Bytecode {
         }
     }
 
-    /** Treats lambdas and method references as calls. */
+    /** A visitor whose {@code visitMethodInsn} also receives lambdas and method references, as if they were calls. */
     public abstract static class CallVisitor extends MethodVisitor {
 
         /** The opcode with which a lambda or a method reference is visited. */

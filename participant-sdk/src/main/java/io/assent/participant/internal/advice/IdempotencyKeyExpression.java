@@ -15,7 +15,10 @@ import org.springframework.expression.Expression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
 
-/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}, in a label, or in the key of a saga or a step. */
+/**
+ * A SpEL expression over a method's arguments that must yield the same text in every retry of a call. It is used for
+ * {@link DistributedTransactional#idempotencyKey}, for a transaction's labels, and for the keys of sagas and steps.
+ */
 public final class IdempotencyKeyExpression {
 
     private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
@@ -29,7 +32,11 @@ public final class IdempotencyKeyExpression {
         this("key", text, method);
     }
 
-    /** Parses an expression that error messages call by another noun. */
+    /**
+     * Parses an expression for something other than a key.
+     *
+     * @param subject the expression's name in error messages, such as "label"
+     */
     public IdempotencyKeyExpression(String subject, String text, Method method) {
         this.subject = subject;
         this.expression = new SpelExpressionParser().parseExpression(text);
@@ -44,25 +51,38 @@ public final class IdempotencyKeyExpression {
 
     /** Returns the value for this invocation as text, or null if it is null or blank. */
     public @Nullable String text(MethodInvocation invocation) {
-        EvaluationContext variables =
-                new MethodBasedEvaluationContext(
-                        invocation.getThis(), method, invocation.getArguments(), PARAMETER_NAMES) {
-                    // SpEL would evaluate a misspelled parameter to null, which would switch the protection off.
-                    @Override
-                    public @Nullable Object lookupVariable(String name) {
-                        requireParameter(name);
-                        return super.lookupVariable(name);
-                    }
-                };
-        Object value = expression.getValue(variables);
-        Object key = value instanceof Optional<?> optional ? optional.orElse(null) : value;
-        if (key != null && ClassUtils.getMethod(key.getClass(), "toString").getDeclaringClass() == Object.class) {
-            throw invalid(
-                    "yields a " + key.getClass().getName() + ", whose text differs between retries. Select an ID");
+        Object result = expression.getValue(argumentsOf(invocation));
+        Object value = result instanceof Optional<?> optional ? optional.orElse(null) : result;
+        if (value == null) {
+            return null;
         }
-        return key == null || key.toString().isBlank() ? null : key.toString();
+        if (inheritsToStringFromObject(value)) {
+            throw invalid(
+                    "yields a " + value.getClass().getName() + ", whose text differs between retries. Select an ID");
+        }
+        return value.toString().isBlank() ? null : value.toString();
     }
 
+    private static boolean inheritsToStringFromObject(Object value) {
+        return ClassUtils.getMethod(value.getClass(), "toString").getDeclaringClass() == Object.class;
+    }
+
+    /**
+     * Returns the arguments as variables, and rejects any other variable. SpEL would evaluate a misspelled parameter to
+     * null, which means no key, so a retry would silently run the work twice.
+     */
+    private EvaluationContext argumentsOf(MethodInvocation invocation) {
+        return new MethodBasedEvaluationContext(
+                invocation.getThis(), method, invocation.getArguments(), PARAMETER_NAMES) {
+            @Override
+            public @Nullable Object lookupVariable(String name) {
+                requireParameter(name);
+                return super.lookupVariable(name);
+            }
+        };
+    }
+
+    /** As elsewhere in Spring, a parameter is known by its name, and by its position as {@code #p0} or {@code #a0}. */
     private void requireParameter(String name) {
         @Nullable String[] names = PARAMETER_NAMES.getParameterNames(method);
         boolean known = IntStream.range(0, method.getParameterCount())

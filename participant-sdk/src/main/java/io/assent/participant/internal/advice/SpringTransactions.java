@@ -38,12 +38,19 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Looks up how the application has configured Spring's transaction management. Beans are resolved on first use. */
+/**
+ * Tells the SDK's interceptors what Spring would do for a method: which transaction attributes, rollback rules and
+ * transaction manager apply. The SDK's annotations thereby follow the application's configuration, as
+ * {@code @Transactional} does. Beans are resolved on first use.
+ */
 public final class SpringTransactions {
 
     private static final String ATTRIBUTE_SOURCE = "transactionAttributeSource";
 
-    /** Spring adds the application-wide rollback rules to the attributes of this method. */
+    /**
+     * A sample with a plain {@code @Transactional} method, which is never called. Spring adds the application-wide
+     * rollback rules to its attributes, and {@link #defaults} reads them from there.
+     */
     static final class Defaults {
         @Transactional
         public void method() {}
@@ -88,19 +95,17 @@ public final class SpringTransactions {
         Class<?> type = targetClass(invocation);
         Method method = invocation.getMethod();
         Object proxy = invocation instanceof ProxyMethodInvocation proxied ? proxied.getProxy() : null;
-        Stream<TransactionAttributeSource> advice = Stream.concat(advisorsOf(proxy), advisorsOf(invocation.getThis()))
-                .filter(advisor -> !(advisor instanceof PointcutAdvisor selective)
-                        || selective.getPointcut().getMethodMatcher().matches(method, type))
-                .flatMap(advisor -> advisor.getAdvice() instanceof TransactionAspectSupport transactions
-                        ? Stream.ofNullable(transactions.getTransactionAttributeSource())
-                        : Stream.empty());
-        return Stream.concat(Stream.of(attributes.get()), advice)
+        Stream<TransactionAttributeSource> ofAdvisors = Stream.concat(
+                        advisorsOf(proxy), advisorsOf(invocation.getThis()))
+                .filter(advisor -> appliesTo(advisor, method, type))
+                .flatMap(SpringTransactions::attributeSourceOf);
+        return Stream.concat(Stream.of(attributes.get()), ofAdvisors)
                 .flatMap(source -> Stream.ofNullable(source.getTransactionAttribute(method, type)))
                 .findFirst()
                 .orElse(null);
     }
 
-    /** Returns the attributes of {@code @Transactional} on the invoked method or its class, or null. */
+    /** Like {@link #declared}, but only for {@code @Transactional} on the invoked method or its class. */
     public @Nullable TransactionAttribute annotated(MethodInvocation invocation) {
         return attributes.get().getTransactionAttribute(invocation.getMethod(), targetClass(invocation));
     }
@@ -109,12 +114,29 @@ public final class SpringTransactions {
         return bean instanceof Advised advised ? Arrays.stream(advised.getAdvisors()) : Stream.empty();
     }
 
-    /** Returns whether the transaction is declared on the {@code @DistributedTransactional} method being entered or left. */
+    private static boolean appliesTo(Advisor advisor, Method method, Class<?> type) {
+        return !(advisor instanceof PointcutAdvisor selective)
+                || selective.getPointcut().getMethodMatcher().matches(method, type);
+    }
+
+    private static Stream<TransactionAttributeSource> attributeSourceOf(Advisor advisor) {
+        return advisor.getAdvice() instanceof TransactionAspectSupport transactions
+                ? Stream.ofNullable(transactions.getTransactionAttributeSource())
+                : Stream.empty();
+    }
+
+    /**
+     * Returns whether a local transaction that is beginning or ending belongs to the {@code @DistributedTransactional}
+     * method itself, and not to a method that it calls. Spring names a transaction after its method.
+     */
     public static boolean isOfInitiatingMethod(@Nullable String transactionName) {
         return initiatingMethod().filter(name -> name.equals(transactionName)).isPresent();
     }
 
-    /** Returns the qualified name of the running initiating method, unless a transactional method runs inside it. */
+    /**
+     * Returns the qualified name of the running {@code @DistributedTransactional} method, for which {@link
+     * RollbackOnlyBridge} supplies Spring's current status. Returns empty while a transactional method runs inside it.
+     */
     public static Optional<String> initiatingMethod() {
         try {
             return TransactionAspectSupport.currentTransactionStatus() instanceof RollbackOnlyBridge.Status status
@@ -125,24 +147,31 @@ public final class SpringTransactions {
         }
     }
 
-    /** Combines the rules of an SDK annotation with those that Spring would apply to the method. */
+    /**
+     * Returns the test for the exceptions that roll the method's transaction back. If a rule of the SDK's annotation
+     * matches an exception, the closest among these rules and Spring's wins. Otherwise Spring's attribute decides
+     * alone, because it need not consist of rules.
+     */
     public Predicate<Throwable> rollbackOn(
             MethodInvocation invocation,
             Class<? extends Throwable>[] rollbackFor,
             Class<? extends Throwable>[] noRollbackFor) {
-        TransactionAttribute spring = Objects.requireNonNullElseGet(declared(invocation), this::defaults);
-        List<RollbackRuleAttribute> own = Stream.concat(
+        TransactionAttribute springAttribute = Objects.requireNonNullElseGet(declared(invocation), this::defaults);
+        List<RollbackRuleAttribute> sdkRules = Stream.concat(
                         Arrays.stream(rollbackFor).map(RollbackRuleAttribute::new),
                         Arrays.stream(noRollbackFor).map(NoRollbackRuleAttribute::new))
                 .toList();
-        RuleBasedTransactionAttribute combined = new RuleBasedTransactionAttribute();
-        combined.getRollbackRules().addAll(own);
-        if (spring instanceof RuleBasedTransactionAttribute rules) {
-            combined.getRollbackRules().addAll(rules.getRollbackRules());
+        RuleBasedTransactionAttribute allRules = new RuleBasedTransactionAttribute();
+        allRules.getRollbackRules().addAll(sdkRules);
+        if (springAttribute instanceof RuleBasedTransactionAttribute springRules) {
+            allRules.getRollbackRules().addAll(springRules.getRollbackRules());
         }
-        return failure -> own.stream().anyMatch(rule -> rule.getDepth(failure) >= 0)
-                ? combined.rollbackOn(failure)
-                : spring.rollbackOn(failure);
+        return failure ->
+                anyMatches(sdkRules, failure) ? allRules.rollbackOn(failure) : springAttribute.rollbackOn(failure);
+    }
+
+    private static boolean anyMatches(List<RollbackRuleAttribute> rules, Throwable failure) {
+        return rules.stream().anyMatch(rule -> rule.getDepth(failure) >= 0);
     }
 
     private TransactionAttribute defaults() {
@@ -164,11 +193,11 @@ public final class SpringTransactions {
         if (StringUtils.hasText(named)) {
             return qualified(named);
         }
-        String ofClass = BeanFactoryAnnotationUtils.getQualifierValue(targetClass(invocation));
+        String classQualifier = BeanFactoryAnnotationUtils.getQualifierValue(targetClass(invocation));
         try {
-            return StringUtils.hasText(ofClass) ? qualified(ofClass) : requireDefaultManager();
+            return StringUtils.hasText(classQualifier) ? qualified(classQualifier) : requireDefaultManager();
         } catch (NoSuchBeanDefinitionException e) {
-            return requireDefaultManager(); // The qualifier of the class has another purpose.
+            return requireDefaultManager(); // A @Qualifier on the class need not name a transaction manager.
         }
     }
 
@@ -190,11 +219,12 @@ public final class SpringTransactions {
     public static Optional<PlatformTransactionManager> defaultManager(BeanFactory beans) {
         TransactionManagementConfigurer configurer =
                 beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
-        return configurer != null
-                        && configurer.annotationDrivenTransactionManager() instanceof PlatformTransactionManager chosen
-                ? Optional.of(chosen)
-                : Optional.ofNullable(
-                        beans.getBeanProvider(PlatformTransactionManager.class).getIfUnique());
+        if (configurer != null
+                && configurer.annotationDrivenTransactionManager() instanceof PlatformTransactionManager chosen) {
+            return Optional.of(chosen);
+        }
+        return Optional.ofNullable(
+                beans.getBeanProvider(PlatformTransactionManager.class).getIfUnique());
     }
 
     /** Returns an invoker that runs methods in transactions of this manager. */

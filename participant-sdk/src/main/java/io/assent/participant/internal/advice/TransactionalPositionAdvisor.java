@@ -19,13 +19,17 @@ import org.springframework.transaction.config.TransactionManagementConfigUtils;
  * An advisor that runs immediately before the one for {@code @Transactional}, at whatever order the application has
  * given that. Retries, circuit breakers and caches therefore surround a distributed transaction as they surround a
  * local one.
+ *
+ * <p>No order value lies directly before Spring's default, so this takes two measures. The advisor has the same order
+ * as Spring's, and {@link #placeDefinitions} breaks the tie: advisors of equal order run in the order of their
+ * definitions.
  */
 public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
 
     private static final String TRANSACTION_ADVISOR = TransactionManagementConfigUtils.TRANSACTION_ADVISOR_BEAN_NAME;
 
-    /** The bean names of the SDK's advisors, outermost first. */
-    private static final List<String> NAMES = List.of(
+    /** The bean names of the SDK's advisors that run directly before Spring's, outermost first. */
+    private static final List<String> BEFORE_SPRING = List.of(
             "assentSagaAdvisor",
             "assentSagaStepAdvisor",
             "assentDistributedTransactionAdvisor",
@@ -44,18 +48,19 @@ public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
         this.beans = beans;
     }
 
+    /** Returns the order of Spring's advisor, or its default if that advisor is absent or still being created. */
     @Override
     public int getOrder() {
-        return beans.containsBean(TRANSACTION_ADVISOR)
-                        && !beans.isCurrentlyInCreation(TRANSACTION_ADVISOR)
-                        && beans.getBean(TRANSACTION_ADVISOR) instanceof Ordered ordered
+        boolean available =
+                beans.containsBean(TRANSACTION_ADVISOR) && !beans.isCurrentlyInCreation(TRANSACTION_ADVISOR);
+        return available && beans.getBean(TRANSACTION_ADVISOR) instanceof Ordered ordered
                 ? ordered.getOrder()
                 : LOWEST_PRECEDENCE;
     }
 
     /**
-     * Moves the definitions of the SDK's advisors directly before Spring's. Advisors of equal order run in the order of
-     * their definitions, and the default order has no room for a value in between. Other advisors keep their sequence.
+     * Reorders the bean definitions of advisors. {@code BEFORE_SPRING} then directly precedes Spring's advisor, and
+     * {@code INNERMOST} comes last. Other advisors keep their sequence.
      */
     public static void placeDefinitions(ConfigurableListableBeanFactory beans) {
         if (!(beans instanceof BeanDefinitionRegistry registry)) {
@@ -63,15 +68,20 @@ public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
         }
         // Without a proxy creator, the annotations would be ignored.
         AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
-        Stream<String> fromSpringOn = Arrays.stream(beans.getBeanNamesForType(Advisor.class, true, false))
+        List<String> springAndLater = Arrays.stream(beans.getBeanNamesForType(Advisor.class, true, false))
                 .dropWhile(name -> !name.equals(TRANSACTION_ADVISOR))
-                .filter(name -> !NAMES.contains(name));
-        for (String name : Stream.concat(Stream.concat(NAMES.stream(), fromSpringOn), INNERMOST.stream())
+                .filter(name -> !BEFORE_SPRING.contains(name))
+                .toList();
+        List<String> newSequence = Stream.of(BEFORE_SPRING, springAndLater, INNERMOST)
+                .flatMap(List::stream)
                 .filter(registry::containsBeanDefinition)
-                .toList()) {
-            BeanDefinition definition = registry.getBeanDefinition(name);
-            registry.removeBeanDefinition(name);
-            registry.registerBeanDefinition(name, definition);
-        }
+                .toList();
+        newSequence.forEach(name -> moveToEnd(registry, name));
+    }
+
+    private static void moveToEnd(BeanDefinitionRegistry registry, String name) {
+        BeanDefinition definition = registry.getBeanDefinition(name);
+        registry.removeBeanDefinition(name);
+        registry.registerBeanDefinition(name, definition);
     }
 }
