@@ -21,25 +21,30 @@ import org.springframework.transaction.annotation.Isolation;
  * }
  * </pre>
  *
- * <p>Put the annotation where {@code @Transactional} is, which is usually a method of a service. It is a transaction
- * boundary: on a controller, it would keep the service's entities managed until the controller returns.
+ * <p>A branch is this service's part of the transaction. All work done through the participant's {@code DataSource}
+ * commits or rolls back only with that transaction. JPA, {@code JdbcTemplate} and {@code @Transactional} methods called
+ * from the method join the branch. After-commit callbacks run on another thread, once the outcome of the distributed
+ * transaction is known.
  *
- * <p>All work done through the participant's {@code DataSource} commits or rolls back only with that transaction. JPA,
- * {@code JdbcTemplate} and {@code @Transactional} methods called from the method join the branch. Those that it calls
- * directly keep their timeout, and also their isolation level if the branch has run no statement yet.
+ * <p>Put the annotation where {@code @Transactional} is, which is usually a method of a service. It is a transaction
+ * boundary: on a controller, it would keep the service's entities managed until the controller returns. With Open
+ * Session in View, the branch shares the request's {@code EntityManager}.
  *
  * <p>If the method throws an exception that matches Spring's rollback rules, the whole branch is rolled back and the
  * transaction aborts, even if the caller catches the error. In an
- * {@linkplain io.assent.participant.initiator.OptionalCall optional call}, only the work of that call is undone, and the
- * transaction can still commit. After-commit callbacks run on another thread, once the outcome of the distributed
- * transaction is known.
+ * {@linkplain io.assent.participant.initiator.OptionalCall optional call}, only the work of that call is undone, and
+ * the transaction can still commit.
  *
- * <p>In a distributed transaction, a {@code @Transactional} caller of such a method needs {@code @Branch} too. It would
- * otherwise commit independently, so the call fails with an {@code IllegalTransactionStateException}.
+ * <p>The effect of {@code @Transactional} depends on its place:
  *
- * <p>{@code @Transactional} on the method itself or on its class contributes its isolation level, timeout and rollback
- * rules. On the method, it also contributes {@code readOnly}, which replaces that of a {@code @Branch} on the class.
- * With Open Session in View, the branch shares the request's {@code EntityManager}.
+ * <ul>
+ *   <li>On this method or its class, it supplies the isolation level, the timeout and the rollback rules.
+ *   <li>On this method, it also supplies {@code readOnly}, which overrides that of a {@code @Branch} on the class.
+ *   <li>On a method that this one calls directly, its timeout applies. So does its isolation level, if the branch has
+ *       run no statement yet.
+ *   <li>On a method that calls this one in a distributed transaction, it needs {@code @Branch} too. That method would
+ *       otherwise commit independently, so the call fails with an {@code IllegalTransactionStateException}.
+ * </ul>
  */
 @Target({ElementType.METHOD, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)
@@ -69,10 +74,17 @@ public @interface Branch {
     /**
      * The isolation level of the branch. It cannot change once the branch has run a statement.
      *
-     * <p>The SDK raises the default for later branches if the method is first called under a Java lock, and reads a
-     * value that it then overwrites. On MariaDB and MySQL, it uses {@code SERIALIZABLE}, so the lock's next holder
-     * waits. On PostgreSQL and H2, it uses {@code REPEATABLE_READ}, so the next holder's update fails. This does not
-     * protect an update with several conditions, a check before an insert, or a branch that another method has opened.
+     * <p>A Java lock around the method is released before the branch commits, so the lock's next holder could overwrite
+     * the change. The SDK therefore raises the default level of the method's later branches if its first call is under
+     * such a lock, and it reads a value and then overwrites it:
+     *
+     * <ul>
+     *   <li>MariaDB and MySQL use {@code SERIALIZABLE}, so the next holder waits.
+     *   <li>PostgreSQL and H2 use {@code REPEATABLE_READ}, so the next holder's update fails.
+     * </ul>
+     *
+     * <p>This does not protect an update with several conditions, a check before an insert, or a branch that another
+     * method has opened.
      */
     Isolation isolation() default Isolation.DEFAULT;
 

@@ -3,11 +3,14 @@ package io.assent.participant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Internal: a transaction that a circuit breaker carries to another thread, for the calls of that thread only. The
- * thread's database work stays independent, as it is of a local transaction.
+ * Internal: passes a transaction to one task that runs on another thread, such as the task of a circuit breaker. The
+ * task's HTTP calls then belong to the transaction. Its database work does not, just as it would not belong to a local
+ * transaction of the first thread.
  *
- * <p>A circuit breaker can report a failure although its work continues. The application then goes on without that
- * work, so the transaction must not commit it. This class is thread-safe.
+ * <p>The first thread {@linkplain #capture captures} the transaction, and the task's thread {@linkplain #bind binds}
+ * it. A circuit breaker can report a timeout while its task still runs. The application then continues without the
+ * result, so the transaction must not commit the task's work: the task is {@linkplain #abandon abandoned}. This class
+ * is thread-safe.
  *
  * @hidden
  */
@@ -17,33 +20,56 @@ public final class CarriedTransaction {
     private static final ThreadLocal<@Nullable CarriedTransaction> CURRENT = new ThreadLocal<>();
 
     private final TransactionContext context;
-    private final String task;
+    private final String taskName;
+
+    /** The task within which this one runs, or null. Abandoning that task also abandons this one. */
     private final @Nullable CarriedTransaction parent;
-    private final long origin = Thread.currentThread().threadId();
+
+    private final long capturingThreadId = Thread.currentThread().threadId();
     private boolean abandoned;
+
+    /** The host of the task's last accepted call that may have changed data, or null. */
     private @Nullable String writtenHost;
 
-    private CarriedTransaction(TransactionContext context, String task, @Nullable CarriedTransaction parent) {
+    private CarriedTransaction(TransactionContext context, String taskName, @Nullable CarriedTransaction parent) {
         this.context = context;
-        this.task = task;
+        this.taskName = taskName;
         this.parent = parent;
     }
 
-    /** Captures the transaction of this thread's calls for the named task. Returns null if they have none. */
+    /**
+     * Captures the transaction to which this thread's calls belong, or returns null if there is none.
+     *
+     * @param task the task's name in messages, such as "the circuit breaker hotel"
+     */
     public static @Nullable CarriedTransaction capture(String task) {
         CarriedTransaction parent = current();
         TransactionContext context = parent == null ? TransactionContext.current() : parent.context;
         return context == null ? null : new CarriedTransaction(context, task, parent);
     }
 
-    /** Returns what another thread has passed to this one, unless this one has since entered another transaction. */
+    /**
+     * Returns the transaction that another thread has passed to this one. Returns null if there is none, or if this
+     * thread has since entered a different transaction.
+     */
     public static @Nullable CarriedTransaction current() {
-        CarriedTransaction carried = CURRENT.get();
-        while (carried != null && carried.origin == Thread.currentThread().threadId()) {
-            carried = carried.parent;
+        CarriedTransaction carried = innermostFromAnotherThread();
+        if (carried == null) {
+            return null;
         }
         TransactionContext bound = TransactionContext.current();
-        return carried != null && (bound == null || bound == carried.context) ? carried : null;
+        boolean inDifferentTransaction = bound != null && bound != carried.context;
+        return inDifferentTransaction ? null : carried;
+    }
+
+    /** Skips the tasks that run on the very thread that captured them, because nothing was passed to those. */
+    private static @Nullable CarriedTransaction innermostFromAnotherThread() {
+        CarriedTransaction carried = CURRENT.get();
+        while (carried != null
+                && carried.capturingThreadId == Thread.currentThread().threadId()) {
+            carried = carried.parent;
+        }
+        return carried;
     }
 
     /** Gives the current thread this transaction, or none, until the returned scope is closed. */
@@ -58,31 +84,39 @@ public final class CarriedTransaction {
         return context;
     }
 
-    /** Returns a part of this task that can be abandoned on its own. */
+    /** Returns a part of this task that can be abandoned on its own, such as one attempt of a retry. */
     public CarriedTransaction beginPart() {
-        return new CarriedTransaction(context, task, this);
+        return new CarriedTransaction(context, taskName, this);
     }
 
     /**
-     * Returns whether the transaction may count a response. If not, the response is as good as lost: its branch rolls
-     * back, or makes the transaction abort (rules L2, L8 and L9).
+     * Offers the response to one of the task's calls, and returns whether the transaction may count it. It may not if
+     * the task has been abandoned. The response is then treated as lost, so the called branch either rolls back or
+     * makes the transaction abort (rules L2, L8 and L9).
      *
-     * @param written the host, if the call has succeeded and may have changed data there
+     * @param written the host, if the call has succeeded and may have changed data there. It is remembered for {@link
+     *     #abandon}
      */
     public synchronized boolean accepts(@Nullable String written) {
         if (abandoned || (parent != null && !parent.accepts(written))) {
             return false;
         }
-        writtenHost = written == null ? writtenHost : written;
+        if (written != null) {
+            writtenHost = written;
+        }
         return true;
     }
 
-    /** Notes that the application continues without the result of the task. */
+    /**
+     * Notes that the application continues without the result of the task. If the transaction has already counted a
+     * writing call of the task, it becomes rollback-only, because it would otherwise commit that call.
+     */
     public synchronized void abandon() {
         abandoned = true;
         if (writtenHost != null) {
-            String message = "A call to " + writtenHost + " succeeded, but " + task + " then failed or timed out, and"
-                    + " the call cannot be undone on its own. Retry the whole transaction";
+            String message =
+                    "A call to " + writtenHost + " succeeded, but " + taskName + " then failed or timed out, and"
+                            + " the call cannot be undone on its own. Retry the whole transaction";
             ContextState.of(context).abort(message);
         }
     }

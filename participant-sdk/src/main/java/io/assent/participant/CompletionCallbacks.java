@@ -13,7 +13,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Internal: runs the callbacks of an initiator or a branch once the outcome is known.
+ * Internal: runs the application's {@link TransactionSynchronization} callbacks once the outcome of a distributed
+ * transaction is known, in the initiating service and in called ones.
  *
  * @hidden
  */
@@ -25,6 +26,9 @@ public final class CompletionCallbacks {
     /** Spring's messages for a thread without a request. They have no exception type of their own. */
     private static final Pattern NO_REQUEST =
             Pattern.compile("No (current ServletRequestAttributes|thread-bound request)");
+
+    /** Hibernate is optional, so its exception is recognized by name. */
+    private static final String LAZY_LOADING_FAILURE = "org.hibernate.LazyInitializationException";
 
     private CompletionCallbacks() {}
 
@@ -68,7 +72,10 @@ public final class CompletionCallbacks {
         }
     }
 
-    /** Hibernate is optional, so its exception is recognized by name. */
+    /**
+     * Returns advice for the log if the callback has used something that no longer exists: the request, an uploaded
+     * file or the persistence context. The advice begins with a space, and is empty for any other failure.
+     */
     private static String remedy(Throwable failure) {
         Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
         if (NO_REQUEST.matcher(String.valueOf(root.getMessage())).lookingAt()) {
@@ -78,8 +85,7 @@ public final class CompletionCallbacks {
             return " If the file is an upload, the server has deleted it at the end of the request. Read or copy it in the"
                     + " transactional method.";
         }
-        String cause = root.getClass().getName();
-        return cause.equals("org.hibernate.LazyInitializationException")
+        return root.getClass().getName().equals(LAZY_LOADING_FAILURE)
                 ? " It cannot load lazily, because it runs after its persistence context has closed. Let the event carry"
                         + " the entity's ID, and load the entity in the listener."
                 : "";

@@ -12,28 +12,35 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks the branches known to one transaction context: this service's own, and those reported in the responses to its
- * calls. This class is thread-safe.
+ * Tracks the branches known to one {@link ContextState}: this service's own, and those reported in the responses to its
+ * calls. They are needed for the headers of further calls, and for this service's response or its commit request.
+ *
+ * <p>A branch is <i>live</i> while it is open in one instance of its service, and a random token then identifies it.
+ * All maps of branches have the participant ID as their key. This class is thread-safe.
  */
 final class ContextBranches {
 
-    private final SeenBranches seen = new SeenBranches();
+    /** The branches that responses have reported. An initiator adds its own here, just before the commit. */
+    private final SeenBranches reported = new SeenBranches();
+
+    /** This service's branches that the response to the current request must list. */
     private final Map<String, BranchMember> own = new TreeMap<>();
 
+    /** The reported live branches, by the host whose response listed them. */
     private final Map<String, Map<String, LiveMember>> liveByHost = new TreeMap<>();
 
     /** The participants in whose branch a local transaction is running. */
     private final Set<String> working = new TreeSet<>();
 
     /**
-     * Records branches in which work was done.
+     * Records the branches that one response has reported, or those in which the initiator itself has worked.
      *
      * @return the reason why the transaction must now abort, or empty if it can still commit
      */
     synchronized Optional<AbortReason> addReported(List<BranchMember> members) {
         Optional<AbortReason> firstReason = Optional.empty();
         for (BranchMember member : members) {
-            Optional<String> conflict = seen.add(member);
+            Optional<String> conflict = reported.add(member);
             if (conflict.isPresent() && firstReason.isEmpty()) {
                 AbortReason.Code code =
                         member.member().vote() == Vote.NO ? AbortReason.Code.VOTE_NO : AbortReason.Code.BRANCH_MISMATCH;
@@ -48,14 +55,15 @@ final class ContextBranches {
         putLive(liveByHost.computeIfAbsent(host, h -> new TreeMap<>()), members);
     }
 
-    /** Returns the given live branches and all others that are known here, one per participant. */
-    synchronized List<LiveMember> live(List<LiveMember> upstream) {
+    /** Returns the live branches that the caller has named and those that are known here, one per participant. */
+    synchronized List<LiveMember> live(List<LiveMember> ofCaller) {
         Map<String, LiveMember> live = new TreeMap<>();
-        upstream.forEach(branch -> live.put(branch.participant(), branch));
+        ofCaller.forEach(branch -> live.put(branch.participant(), branch));
         putLive(live, all());
         return List.copyOf(live.values());
     }
 
+    /** Adds the members that have a token, which only a live branch has. */
     private static void putLive(Map<String, LiveMember> live, List<BranchMember> members) {
         for (BranchMember member : members) {
             String token = member.member().token();
@@ -76,12 +84,14 @@ final class ContextBranches {
         own.put(member.participant(), member);
     }
 
-    /** Returns the branches whose changes the response to the given call may depend on. */
+    /** Returns the branches whose uncommitted changes the response to the given call may depend on. */
     synchronized List<Member> withChanges(IncomingCall call) {
-        return call.branchesWithChanges(
-                own.values().stream().map(BranchMember::member).toList(),
-                seen.all().stream().map(BranchMember::member).toList(),
-                seen.all().stream().mapToInt(BranchMember::seen).sum());
+        List<Member> ownMembers =
+                own.values().stream().map(BranchMember::member).toList();
+        List<Member> reportedMembers =
+                reported.all().stream().map(BranchMember::member).toList();
+        int reportCount = reported.all().stream().mapToInt(BranchMember::seen).sum();
+        return call.branchesWithChanges(ownMembers, reportedMembers, reportCount);
     }
 
     synchronized List<BranchMember> own() {
@@ -92,13 +102,17 @@ final class ContextBranches {
     synchronized List<BranchMember> all() {
         SeenBranches all = new SeenBranches();
         own.values().forEach(all::add);
-        seen.all().forEach(all::add);
+        reported.all().forEach(all::add);
         return all.all();
+    }
+
+    Optional<String> firstParticipant() {
+        return all().stream().findFirst().map(BranchMember::participant);
     }
 
     /** Returns the members to send with the commit request. */
     synchronized List<Member> forCommit() {
-        return seen.forCommit();
+        return reported.forCommit();
     }
 
     synchronized void workBegan(String participant) {
@@ -109,10 +123,10 @@ final class ContextBranches {
         working.remove(participant);
     }
 
-    /** Returns the given participants, and those whose branch would wait here for a call that is made now. */
-    synchronized Set<String> waiting(Set<String> upstream) {
+    /** Returns the participants that would wait for a call made now: those working here, and those the caller named. */
+    synchronized Set<String> waiting(Set<String> ofCaller) {
         Set<String> all = new TreeSet<>(working);
-        all.addAll(upstream);
+        all.addAll(ofCaller);
         return all;
     }
 }

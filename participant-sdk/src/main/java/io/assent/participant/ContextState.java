@@ -25,9 +25,14 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Internal: the SDK's view of a {@link TransactionContext}. This class is thread-safe.
+ * Internal: the state behind a {@link TransactionContext}, with the operations that only the SDK uses. The SDK's
+ * interceptors and filters obtain it with {@link #of}. This class is thread-safe.
  *
- * <p>It holds the callbacks for the response and for the outcome. Each other subject has one class:
+ * <p>A context is either <i>initiated</i> by this service, and ends with a commit or abort request, or <i>received</i>
+ * with a request, and ends with the response. In both cases, it collects the branches that have done work. Each is
+ * described by a <i>member</i>, which has the participant's ID, endpoint, call count and vote.
+ *
+ * <p>This class itself holds only the callbacks for the response and for the outcome, and delegates the rest:
  *
  * <ul>
  *   <li>{@code LazyBegin} has the transaction's ID and deadline.
@@ -48,8 +53,8 @@ public final class ContextState {
     final Protocol protocol;
     private final Thread creator = Thread.currentThread();
 
-    /** Null if this service initiates the transaction. */
-    private final @Nullable ReceivedCall call;
+    /** The headers of the request that brought the transaction. Null if this service initiates it. */
+    private final @Nullable ReceivedCall requestHeaders;
 
     final LazyBegin begin;
     final RollbackMark rollback = new RollbackMark();
@@ -60,13 +65,13 @@ public final class ContextState {
     private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
     private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
 
-    private ContextState(Protocol protocol, boolean repeatableCalls, LazyBegin begin, @Nullable ReceivedCall call) {
+    private ContextState(
+            Protocol protocol, boolean repeatableCalls, LazyBegin begin, @Nullable ReceivedCall requestHeaders) {
         this.protocol = protocol;
         this.outgoing = new OutgoingCalls(rollback, repeatableCalls);
-        this.incoming = new IncomingCall(
-                rollback, outgoing, () -> branches.all().stream().findFirst().map(BranchMember::participant));
+        this.incoming = new IncomingCall(rollback, outgoing, branches::firstParticipant);
         this.begin = begin;
-        this.call = call;
+        this.requestHeaders = requestHeaders;
     }
 
     /**
@@ -85,8 +90,8 @@ public final class ContextState {
     /** Creates the context of a transaction received with a request. Its remaining time is counted from now. */
     public static TransactionContext received(ReceivedCall call) {
         LazyBegin begun = new LazyBegin(call.timeLeft(), call::transaction);
-        TransactionId unused = begun.id();
-        return new TransactionContext(new ContextState(call.protocol(), false, begun, call));
+        TransactionId unused = begun.id(); // The caller has begun the transaction, so this only fixes the deadline.
+        return new TransactionContext(new ContextState(call.protocol(), /* repeatableCalls= */ false, begun, call));
     }
 
     /** Returns the state of the given context. */
@@ -102,12 +107,12 @@ public final class ContextState {
     }
 
     boolean isInitiated() {
-        return call == null;
+        return requestHeaders == null;
     }
 
     /** Returns whether this thread created the context and has not ended it. */
     public boolean isActiveOnThisThread() {
-        return !outgoing.isClosed() && creator == Thread.currentThread();
+        return !hasEnded() && creator == Thread.currentThread();
     }
 
     /** Ends the context. {@link #id} and further calls are rejected, and a call in flight aborts the transaction. */
@@ -115,8 +120,12 @@ public final class ContextState {
         outgoing.close();
     }
 
+    private boolean hasEnded() {
+        return outgoing.isClosed();
+    }
+
     private void requireNotEnded() {
-        if (outgoing.isClosed()) {
+        if (hasEnded()) {
             throw alreadyEnded();
         }
     }
@@ -134,7 +143,7 @@ public final class ContextState {
         rollback.set(reason);
     }
 
-    /** Like {@link #setRollbackOnly}, for a failure that concerns no particular participant. It sends no request. */
+    /** Like {@link #setRollbackOnly}, for a failure of no particular participant. The abort itself happens later. */
     public void abort(@Nullable String message) {
         rollback.set(message);
     }
@@ -156,8 +165,8 @@ public final class ContextState {
     }
 
     /**
-     * Opens a scope for work that joins the transaction. If that work marks the transaction rollback-only, the rollback
-     * does not count as deliberate, so the initiator is notified of it.
+     * Opens a scope for a nested method that joins the transaction. If that method marks the transaction rollback-only,
+     * the initiating method does not expect the abort, and so ends with an exception.
      */
     public Scope join() {
         return rollback.join()::run;
@@ -194,13 +203,14 @@ public final class ContextState {
     /**
      * Like {@link #beginCall}, but returns null if the context has ended.
      *
-     * @param awaited whether the call must end before the context does
+     * @param awaited whether the call counts as in flight. If not, the transaction does not abort because the call is
+     *     still running when the context ends
      */
     public @Nullable Scope tryBeginCall(boolean awaited) {
         if (awaited) {
             return outgoing.tryBegin() ? outgoing::end : null;
         }
-        return outgoing.isClosed() ? null : () -> {};
+        return hasEnded() ? null : () -> {};
     }
 
     /** Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. */
@@ -229,11 +239,11 @@ public final class ContextState {
         branches.addLive(host, members);
     }
 
-    // The branches that those calls name in their headers
+    // The branches that the headers of outgoing calls list. A live branch is one that is open in some instance.
 
     /** Returns all live branches that are known here: this service's own, its caller's, and those in responses. */
     public List<LiveMember> live() {
-        return branches.live(call == null ? List.of() : call.live());
+        return branches.live(requestHeaders == null ? List.of() : requestHeaders.live());
     }
 
     /** Returns the live branches reported in responses from the given host. */
@@ -264,7 +274,7 @@ public final class ContextState {
      * now has completed.
      */
     public Set<String> waiting() {
-        return branches.waiting(call == null ? Set.of() : call.waiting());
+        return branches.waiting(requestHeaders == null ? Set.of() : requestHeaders.waiting());
     }
 
     // The call that this service serves, and its response
@@ -275,7 +285,7 @@ public final class ContextState {
 
     /** Returns the request's propagation headers, or empty if this service initiates the transaction. */
     public Optional<ReceivedCall> receivedCall() {
-        return Optional.ofNullable(call);
+        return Optional.ofNullable(requestHeaders);
     }
 
     /**
@@ -305,7 +315,11 @@ public final class ContextState {
         return members;
     }
 
-    /** Returns the branches whose changes the response to the current request may depend on (L9). */
+    /**
+     * Returns the branches whose uncommitted changes the response to the current request may depend on. The
+     * coordinators must know them before the response is sent, or a lost response could leave them out of the commit
+     * (rule L9).
+     */
     public List<Member> branchesWithChanges() {
         return branches.withChanges(incoming);
     }
@@ -330,7 +344,10 @@ public final class ContextState {
         branches.addReported(members).ifPresent(this::setRollbackOnly);
     }
 
-    /** Returns the members to send with the commit request, including early votes if the protocol accepts them. */
+    /**
+     * Returns the members to send with the commit request. Votes that branches have cast before being asked to prepare
+     * are included if the protocol accepts them.
+     */
     public List<Member> commitMembers() {
         List<Member> members = branches.forCommit();
         return protocol.allowsShortcuts()

@@ -6,7 +6,15 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Internal: gives the code that begins a transaction or receives a call access to the service's own branches.
+ * Internal: the service's own branches, that is, its work in its own databases. The code that initiates transactions
+ * and the servlet filter use this interface, so that they need not know whether the service has a database.
+ *
+ * <ul>
+ *   <li>An initiating method calls {@link #admitInitiator} and {@link #enter}, and later {@link #prepare} or {@link
+ *       #rollBack}.
+ *   <li>A request that brings a transaction calls {@link #acceptCall} and {@link #enterRequest}.
+ *   <li>A {@code @DistributedTransactional} method within either of them calls {@link #join}.
+ * </ul>
  *
  * <p>A service with a participant id provides an implementation. Other services use {@link #NONE}.
  *
@@ -31,12 +39,12 @@ public interface LocalBranches {
         public void rollBack(TransactionContext context) {}
     };
 
-    /** Reverts the effect of {@link #enter} when closed on the same thread. */
+    /** Reverts the effect of the method that returned it. It must be closed on the same thread. */
     @FunctionalInterface
     interface Scope extends TransactionContext.Scope {}
 
     /**
-     * Registers an incoming call, for which a shutdown then waits.
+     * Registers an incoming call. A shutdown waits until the returned scope is closed.
      *
      * @return empty if this instance is shutting down and has no branch of the transaction
      * @throws BranchRefusedException if the caller knows that another instance holds the branch
@@ -46,8 +54,8 @@ public interface LocalBranches {
     }
 
     /**
-     * Waits until the current thread may initiate a transaction, so that threads remain for the requests that
-     * complete transactions.
+     * Waits until the current thread may initiate a transaction. If initiators occupied all request threads, none would
+     * be left for the requests that complete their transactions.
      *
      * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires
      */
@@ -83,9 +91,9 @@ public interface LocalBranches {
     /**
      * Ends and prepares the service's own work in the transaction. No further work is accepted afterwards.
      *
-     * @return one member for each branch used, or an empty list if there is none. Each has its call count and, in
-     *     {@code seen}, the number of units of work that the service ran in it without a call. It has a vote unless the
-     *     prepare is left to the leader. A failed prepare is reported as a NO vote, not as an exception
+     * @return one member for each branch used, with its call count. Its {@code seen} is the number of local
+     *     transactions that the service ran in the branch without a call. It has a vote, unless the branch is to be
+     *     prepared later at the coordinator's request. A failed prepare is reported as a NO vote, not as an exception
      */
     List<BranchMember> prepare(TransactionContext context);
 

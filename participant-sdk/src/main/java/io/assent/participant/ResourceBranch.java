@@ -12,13 +12,24 @@ import java.util.Optional;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Internal: performs the operations on one branch in its resource, as decided by the participant's protocol role.
+ * Internal: performs the operations on one branch in its resource, usually a database. The participant's state machine
+ * decides which operation comes next, and an implementation only executes it.
+ *
+ * <p>After a crash, the state of a branch is read from four durable <i>facts</i>:
+ *
+ * <ul>
+ *   <li>F1: the resource lists the branch as prepared.
+ *   <li>F2: the <i>branch row</i> exists. It is inserted inside the branch, so it proves that the branch has committed.
+ *   <li>F3: the <i>tombstone</i> exists. It takes the key of the branch row, so the branch can never commit.
+ *   <li>F4: under three-phase commit, the decision to commit has been recorded.
+ * </ul>
  *
  * <p>Failures and uncertain results are reported through return values, unless a method names an exception.
- * Only one thread calls an instance at a time.
- * While a unit of work runs, only {@link #connection}, {@link #isIntact}, {@link #restart} and
- * {@link #preventReuse} are called. A unit that the deadline has ended may call them concurrently with the rollback,
- * and afterwards.
+ *
+ * <p>While a local transaction of the application (a <i>unit of work</i>) runs in the branch, only {@link #connection},
+ * {@link #isIntact}, {@link #restart} and {@link #preventReuse} are called. Only one thread calls an instance at a
+ * time, with one exception. The deadline rolls a branch back without waiting for its unit, which may then still call
+ * those four methods.
  *
  * @hidden
  */
@@ -29,7 +40,7 @@ public interface ResourceBranch {
      * The options for beginning work in a branch.
      *
      * @param open whether to acquire a connection and start the branch on it; false if the branch is already started
-     * @param insertRow whether to insert the branch's row as part of the branch (F2)
+     * @param insertRow whether to insert the branch row (F2)
      * @param isolation the isolation level, which applies only when the branch is opened
      * @param until the deadline for acquiring a connection
      */
@@ -38,8 +49,8 @@ public interface ResourceBranch {
     /**
      * Begins work in the branch.
      *
-     * @return empty if work may proceed, otherwise the obstacle. In that case, a branch opened by this call has been
-     *     closed again and has left nothing behind
+     * @return empty if work may proceed, otherwise the reason why not. In that case, a branch opened by this call has
+     *     been closed again and has left nothing behind
      */
     Optional<Obstacle> begin(Opening opening);
 
@@ -68,7 +79,7 @@ public interface ResourceBranch {
     /** Makes the branch close its connection when it ends, instead of returning it to the pool. */
     default void preventReuse() {}
 
-    /** Ends and prepares the branch. Keeps the connection until the decision if the engine requires it (P8). */
+    /** Ends and prepares the branch. Keeps the connection if the database ties a prepared branch to it (rule P8). */
     PrepareResult prepare();
 
     /** Returns the resource's message for the last failed operation on this branch, if it gave one. */
@@ -79,7 +90,7 @@ public interface ResourceBranch {
     /** Commits the prepared branch, and returns whether the resource confirmed the commit. */
     boolean commitPrepared();
 
-    /** Ends the live branch and commits it with its row. Returns whether the resource confirmed the commit. */
+    /** Commits the open branch without preparing it, and returns whether the resource confirmed the commit. */
     boolean commitOnePhase();
 
     /** Rolls back and releases the connection that this instance holds for the branch, if any. */
@@ -99,15 +110,18 @@ public interface ResourceBranch {
      */
     boolean writeKnown(List<Member> members);
 
-    /** Reads, in this order, whether the branch is prepared, whether the decision is known, and the branch's row. */
+    /** Reads the facts, in this order: F1, F4, and then the branch row or the tombstone. */
     FactsRead readFacts();
 
-    /** Reads the facts after a read that found no trace of the branch. It may take longer to be certain of that. */
+    /** Repeats a read that has found no facts. An implementation may use a slower check here, to be certain. */
     default FactsRead readFactsAgain() {
         return readFacts();
     }
 
-    /** Describes this branch after a scan has listed it as prepared. By default, its work is unknown. */
+    /**
+     * Returns the event for a branch that recovery has found prepared. It has the branch's token and call count if the
+     * resource has persisted them, which by default it has not.
+     */
     default FoundPrepared foundPrepared() {
         return new FoundPrepared(null, null);
     }

@@ -10,8 +10,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Accumulates the branches of one transaction that responses to business calls have reported (rule L8). For each
- * participant, it keeps the latest report and the number of responses that named it. This class is not thread-safe.
+ * Accumulates the branches of one transaction that the responses to this service's calls have reported. For each
+ * participant, it keeps the latest report and the number of responses that named it.
+ *
+ * <p>The commit request carries that number, and a branch that has executed a different number of calls votes NO (rule
+ * L8). A call that was duplicated, or whose response was lost, thus cannot commit unnoticed. This class is not
+ * thread-safe.
  */
 final class SeenBranches {
 

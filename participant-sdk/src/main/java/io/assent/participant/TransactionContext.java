@@ -46,6 +46,7 @@ public final class TransactionContext {
     @FunctionalInterface
     public interface Begin extends Supplier<TransactionId> {}
 
+    /** Holds all state, so that this class shows only the operations for applications. */
     final ContextState state;
 
     TransactionContext(ContextState state) {
@@ -71,6 +72,7 @@ public final class TransactionContext {
     public static Scope suspend() {
         TransactionContext before = CURRENT.get();
         CURRENT.remove();
+        // A thread can also have a transaction from a circuit breaker, or be watched as its caller's @Async method.
         Scope notCarried = CarriedTransaction.bind(null);
         Runnable resumeWarnings = WriteWatch.bindAsyncMethod(null);
         return () -> {
@@ -149,7 +151,8 @@ public final class TransactionContext {
         CURRENT.set(before);
     }
 
-    // The remaining methods only forward to ContextState. The SDK itself does not call them.
+    // The API ends here. The remaining methods exist so that programs compiled against earlier releases still link.
+    // Each forwards to the method of the same name in ContextState, which documents it. The SDK does not call them.
 
     /**
      * @hidden

@@ -18,15 +18,22 @@ import javax.transaction.xa.Xid;
  * Encapsulates the differences between database engines that affect branches. There is one instance for each database
  * of a service, and it must be thread-safe.
  *
- * <p>To add an engine, implement this interface with a no-argument constructor and register the class under
- * {@code io.assent.participant.facts.Dialect} in {@code META-INF/spring.factories}. Provide the script that creates the
- * participant's tables as {@code io/assent/participant/schema/[name].sql}, and the one for the tables of actions as
- * {@code [name]-actions.sql}. Saga steps need {@code [name]-sagas.sql}, and the idempotency keys of sagas {@code
- * [name]-saga-keys.sql}. A dialect later on the class path does not replace an earlier one, so {@link #isFor} must match
- * only one engine.
+ * <p>A branch is an XA transaction that holds one service's part of a distributed transaction. The SDK inserts the
+ * <i>branch's row</i> into a table of its own inside the branch, so a visible row proves that the branch has committed.
+ * The engine must keep a prepared branch when the process that prepared it dies, and must list prepared branches in
+ * {@code recover}.
  *
- * <p>The engine must keep a prepared XA branch when the process that prepared it dies, and must list prepared branches
- * in {@code recover}.
+ * <p>To add an engine, implement this interface with a no-argument constructor, and register the class under
+ * {@code io.assent.participant.facts.Dialect} in {@code META-INF/spring.factories}. A dialect later on the class path
+ * does not replace an earlier one, so {@link #isFor} must match only one engine. Then provide the scripts that create
+ * the SDK's tables, in {@code io/assent/participant/schema}:
+ *
+ * <ul>
+ *   <li>{@code [name].sql} for the participant
+ *   <li>{@code [name]-actions.sql} for actions
+ *   <li>{@code [name]-sagas.sql} for saga steps
+ *   <li>{@code [name]-saga-keys.sql} for the idempotency keys of sagas
+ * </ul>
  */
 public interface Dialect {
 
@@ -40,7 +47,7 @@ public interface Dialect {
         FREE
     }
 
-    /** A callback that checks whether a branch has ended. */
+    /** Lets {@link Dialect#listPrepared} check whether a listed branch has in fact ended already. */
     @FunctionalInterface
     interface Ended {
         /** Returns whether the branch's row is visible, which it never is before the branch has ended. */
@@ -76,7 +83,7 @@ public interface Dialect {
     /** Returns how a prepared branch depends on its connection. */
     Prepared prepared();
 
-    /** Returns the guard for all operations of this service that may modify the database. */
+    /** Returns the wrapper for all of the service's connections, if the engine is not safe to use directly. */
     default DatabaseGuard guard() {
         return DatabaseGuard.NONE;
     }
@@ -115,8 +122,8 @@ public interface Dialect {
     boolean hasUncommittedChanges(Connection connection) throws SQLException;
 
     /**
-     * Returns whether, in a transaction that starts with an INSERT, a subsequent query sees everything that other
-     * transactions had committed when the INSERT finished.
+     * Returns whether a query that follows a transaction's first statement, an INSERT, sees everything that others had
+     * committed when the INSERT finished. It does not if the engine takes its snapshot when the INSERT starts.
      *
      * @param isolation an isolation level constant of {@link Connection}
      */
@@ -156,7 +163,7 @@ public interface Dialect {
      *
      * @param resource the XA resource of a connection that has no branch
      * @param wanted selects the relevant XIDs, because the database may also list those of other applications
-     * @param ended checks whether a branch has ended
+     * @param ended for an engine that can list the XID of a branch that has already ended, as H2 does after a crash
      */
     default List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
             throws XAException, SQLException {

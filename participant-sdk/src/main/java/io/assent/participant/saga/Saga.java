@@ -25,8 +25,10 @@ import java.lang.annotation.Target;
  * <p>With {@code @Async}, the whole saga runs on the executor's thread, and a failed future cancels it.
  *
  * <p>The method throws {@link SagaCancelledException} if the saga was cancelled before it could close, and {@link
- * SagaOutcomeUnknownException} if no coordinator reported the outcome in time. It must not run in a distributed
- * transaction, nor, unless it is nested, in a read-write one. Those could roll back after the saga has closed.
+ * SagaOutcomeUnknownException} if no coordinator reported the outcome in time.
+ *
+ * <p>The method must not run in a distributed transaction, which could roll back after the saga has closed. For the
+ * same reason, it must not run in a local read-write transaction, unless the saga is nested.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -35,7 +37,8 @@ public @interface Saga {
 
     /**
      * The time after which the saga is cancelled unless it has closed. If the service crashes, compensation begins only
-     * then. A resumption does not extend it. Accepts a duration such as {@code 30s} or {@code PT30S}, or a property placeholder.
+     * then. {@linkplain #idempotencyKey Resuming} the saga does not extend it. Accepts a duration such as {@code 30s}
+     * or {@code PT30S}, or a property placeholder.
      */
     String timeout() default "5m";
 
@@ -50,16 +53,17 @@ public @interface Saga {
 
     /**
      * A SpEL expression for the idempotency key, such as {@code "'trip-' + #trip.id"}. At most one saga closes for each
-     * key, and a repeated call resumes the saga of a crashed service. A null or blank result means no key. Keys are scoped
-     * by {@code spring.application.name}, and last for the coordinators' retention period after their saga has finished.
+     * key, and a repeated call resumes the saga of a crashed service. A null or blank result means no key. Keys are
+     * scoped by {@code spring.application.name}, and last for the coordinators' retention period after their saga has
+     * finished.
      *
      * <p>To resume a saga, the method runs again, and its finished steps return their stored results. <b>Work outside
      * steps runs again, so it must be idempotent.</b> If the repetition omits a step or changes its arguments, the saga
      * is cancelled. After a cancellation, the next call waits for the compensations, and runs in a new saga.
      *
-     * <p>If a saga with the key has closed, the method is not invoked: a {@code void} method returns, and any other throws
-     * {@link SagaAlreadyClosedException}. A concurrent duplicate waits for the outcome, and throws {@link
-     * SagaInProgressException} after twice {@code assent.initiator.timeout}.
+     * <p>If a saga with the key has closed, the method is not invoked: a {@code void} method returns, and any other
+     * throws {@link SagaAlreadyClosedException}. A concurrent duplicate waits for the outcome, and throws
+     * {@link SagaInProgressException} after twice {@code assent.initiator.timeout}.
      *
      * <p>The service must be a participant, because it stores the keys in its database. The saga cannot be nested, and
      * all of its steps must use Assent's SDK or clients.

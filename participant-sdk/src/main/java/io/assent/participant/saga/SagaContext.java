@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * clients that the SDK configures send its URL in the {@value #HEADER} header.
  *
  * <p>The SDK carries a context to circuit breakers and to {@code @Async} methods that return a future. It reaches any
- * other thread through {@link #bind} or Micrometer's context propagation. It is immutable.
+ * other thread through {@link #bind} or Micrometer's context propagation. It is immutable, apart from a record that
+ * only the SDK uses.
  */
 public final class SagaContext {
 
@@ -20,13 +21,20 @@ public final class SagaContext {
     public static final String HEADER = "Long-Running-Action";
 
     private static final int MAX_URL_LENGTH = 8_192;
+
+    /**
+     * Matches a base URL of visible ASCII characters, the coordinator's path, the ID (group 1) and an optional query.
+     */
     private static final Pattern URL =
             Pattern.compile("https?://[!-~&&[^?#]]+" + LraPaths.BASE + "/(\\w[\\w.~-]{0,199})(\\?[!-~]*)?");
 
     private final String url;
     private final String id;
 
-    /** The SDK's record of the work in this context. See {@link SagaBinding#stateOf}. */
+    /**
+     * The SDK's record of the work done in this context, which it reaches through {@link SagaBinding#stateOf}. The type
+     * is {@code Object}, because the API must not depend on the SDK's internal classes.
+     */
     final AtomicReference<@Nullable Object> state = new AtomicReference<>();
 
     /** A binding that must be closed on the thread that created it. */
@@ -87,7 +95,7 @@ public final class SagaContext {
     /** Returns the ID under which operators find the saga. It omits the secret part of the URL, and is safe to log. */
     @Override
     public String toString() {
-        int secret = id.indexOf('-');
-        return secret < 0 ? id : id.substring(0, secret);
+        int startOfSecret = id.indexOf('-');
+        return startOfSecret < 0 ? id : id.substring(0, startOfSecret);
     }
 }

@@ -27,23 +27,29 @@ import java.lang.annotation.Target;
  *
  * <p>Put the annotation where {@code @Transactional} is, because it is a transaction boundary.
  *
- * <p>The values that the compensation takes must survive a round trip through JSON. It receives an argument as it was
- * before the step, so the step may change that argument only if the compensation also receives it as the result.
- * Any exception, checked or not, rolls the step back.
+ * <p>Any exception, checked or not, rolls the step back.
  *
- * <p>Without a service layer, the method may be that of a controller. Objects such as the servlet request are not
- * stored, and a header, a cookie or the principal only if the compensation takes it. A response with status 4xx or 5xx
- * rolls the step back and is returned to the caller.
+ * <p>The values that the compensation takes must survive a round trip through JSON. It receives each argument as it was
+ * before the step. A step that changes such an argument, as {@code save} does by setting the ID, must therefore also
+ * return it, and the compensation must take that result.
+ *
+ * <p>Without a service layer, the method may be that of a controller. Objects such as the servlet request are never
+ * stored. A header, a cookie or the principal is stored only if the compensation takes it. A response with status 4xx
+ * or 5xx rolls the step back and is returned to the caller.
  *
  * <p>{@code @Transactional} selects the transaction manager, the isolation level and the timeout. Add
  * {@code @DistributedTransactional} to make the step a distributed transaction. A step cannot join its caller's
  * transaction. A transactional method that the step calls directly keeps its timeout, and also its isolation level if
  * the step has run no statement yet.
  *
- * <p>A step runs at most once for each saga and {@linkplain #key key}. A repeated call returns the stored result, or
- * throws {@link IllegalStateException} if an argument differs. Without a key, only a retry of the request or the run that
- * made the first call counts as repeated, and any other second call is rejected. A call after the saga has ended throws
- * {@link SagaEndedException}.
+ * <p>A step runs at most once for each saga and {@linkplain #key key}:
+ *
+ * <ul>
+ *   <li>A repeated call returns the stored result, or throws {@link IllegalStateException} if an argument differs.
+ *   <li>Without a key, a second call counts as repeated only if it comes from a retry of the first call's HTTP request
+ *       or {@link Sagas#run}. Any other second call is rejected.
+ *   <li>A call after the saga has ended throws {@link SagaEndedException}.
+ * </ul>
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -63,8 +69,9 @@ public @interface SagaStep {
     String key() default "";
 
     /**
-     * The behavior when the caller has no saga. By default, the call is rejected. With {@code LOCAL}, the method must have
-     * {@code @Transactional}, and runs as it does without this annotation, so it can join its caller's transaction.
+     * The behavior when the caller has no saga. By default, the call is rejected. With {@code LOCAL}, the method must
+     * have {@code @Transactional}, and runs as it does without this annotation, so it can join its caller's
+     * transaction.
      */
     BranchOutside outside() default BranchOutside.REFUSE;
 }

@@ -6,9 +6,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs work as a saga or as an optional part of one, and controls sagas that outlast one method call. For those, store
- * the URL that {@link #start} returns. Any instance of any service that uses the same coordinators can continue the saga
- * with it.
+ * Runs and controls sagas from code, as an alternative to {@link Saga}. There are three uses:
+ *
+ * <ul>
+ *   <li>{@link #execute} runs a whole saga in one call.
+ *   <li>{@link #attempt(Supplier)} runs an optional part of the current saga.
+ *   <li>{@link #start(String, Duration) start} begins a saga that outlasts one method call, and returns its URL. With
+ *       that URL, any instance of any service that uses the same coordinators can {@link #run} work in the saga, and
+ *       {@link #close} or {@link #cancel} it.
+ * </ul>
  *
  * <p>The methods that contact a coordinator retry for {@code assent.initiator.timeout}. They throw {@link
  * IllegalArgumentException} for text that is not the URL of a saga.
@@ -48,8 +54,8 @@ public interface Sagas {
     }
 
     /**
-     * Runs the work as {@link #execute} does, but returns normally if another call has closed the saga of the definition's
-     * idempotency key.
+     * Runs the work as {@link #execute} does, but returns normally if another call has closed the saga of the
+     * definition's idempotency key.
      *
      * @since 0.1.0
      */
@@ -74,7 +80,8 @@ public interface Sagas {
      * steps become part of the current saga. Each call runs its steps anew.
      *
      * @throws org.springframework.transaction.IllegalTransactionStateException if the thread has no saga
-     * @throws SagaCancelledException if the work has returned although it may have a hidden step, and was compensated
+     * @throws SagaCancelledException if the work has returned, but was compensated because a step may be in effect
+     *     that the work has not seen succeed
      * @throws SagaException if a compensation fails or exceeds {@code assent.initiator.timeout}; the current saga then
      *     cannot close
      */
