@@ -10,12 +10,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records what the caller of a request has declared about it, and which of the service's branches the request has used.
- * An initiator's context has an instance too, which is neither optional nor required. This class is thread-safe.
+ * The request that this service is serving in a transaction: how the caller has marked it, and which of this service's
+ * branches it has used. The transaction's filter records the marks, and the response uses both to decide which branches
+ * to enlist with the coordinators. An initiator serves no such request, so its instance never has a mark.
+ *
+ * <p>This class is thread-safe.
  */
 public final class IncomingCall {
 
@@ -27,13 +29,18 @@ public final class IncomingCall {
     private volatile @Nullable Consumer<Member> changesListener;
     private volatile @Nullable String rejection;
 
-    /** The participants in whose branches the request has worked or read. */
-    private final Set<String> used = new HashSet<>();
+    /** The IDs of the participants in whose branches the request has worked or read. */
+    private final Set<String> usedParticipants = new HashSet<>();
 
-    /** The used branches that had changes at the time, by participant. */
-    private final Map<String, Member> changed = new TreeMap<>();
+    /** Those of the used branches that had changes at their last use, by participant ID. */
+    private final Map<String, Member> usedWithChanges = new TreeMap<>();
 
-    /** Creates the record. The reason names the first participant if an optional call cannot be undone. */
+    /**
+     * Creates the record of a new context.
+     *
+     * @param firstParticipant supplies the participant that the reason for the abort names if an optional call cannot
+     *     be undone
+     */
     public IncomingCall(RollbackMark rollback, OutgoingCalls outgoing, Supplier<Optional<String>> firstParticipant) {
         this.rollback = rollback;
         this.outgoing = outgoing;
@@ -71,7 +78,8 @@ public final class IncomingCall {
     /**
      * Records that the transaction cannot commit without the response to the current request.
      *
-     * @param listener called for each {@linkplain #used use} of a branch that has changes
+     * @param listener called for each {@linkplain #used use} of a branch that has changes, so that the branch can
+     *     enlist while the request is still working
      */
     public void markRequired(Consumer<Member> listener) {
         changesListener = listener;
@@ -82,7 +90,7 @@ public final class IncomingCall {
         return changesListener != null;
     }
 
-    /** Records that the SDK has rejected work of the request. */
+    /** Records that the SDK has rejected work of the request with an exception, such as a write outside a branch. */
     public void recordRejection(String message) {
         rejection = message;
     }
@@ -95,11 +103,12 @@ public final class IncomingCall {
     /** Records that the request works or reads in one of this service's own branches. */
     public void used(Member branch, boolean hasChanges) {
         synchronized (this) {
-            used.add(branch.participant());
+            usedParticipants.add(branch.participant());
             if (hasChanges) {
-                changed.put(branch.participant(), branch);
+                usedWithChanges.put(branch.participant(), branch);
             } else {
-                changed.remove(branch.participant()); // A unit that might have written has only read.
+                // Work that was recorded as a possible write has turned out to be a read.
+                usedWithChanges.remove(branch.participant());
             }
         }
         Consumer<Member> listener = changesListener;
@@ -110,22 +119,28 @@ public final class IncomingCall {
 
     /** Returns whether the request has used one of this service's own branches that has changes. */
     public synchronized boolean hasUsedChanges() {
-        return !changed.isEmpty();
+        return !usedWithChanges.isEmpty();
     }
 
     /**
-     * Returns the branches whose changes the response may depend on (rule L9). An own branch that was used without
-     * changes is left out, and so are the reported ones if every call has confirmed that it used no changes.
+     * Returns the branches whose changes the response may depend on. They must be enlisted, because the initiator could
+     * otherwise commit without them if the response, or its list of branches, is lost (rule L9).
      *
      * @param own this service's branches that the response lists
      * @param reported the branches that other services have reported to this request
      * @param reports how often those branches have been reported in all
      */
     public synchronized List<Member> branchesWithChanges(List<Member> own, List<Member> reported, int reports) {
-        Stream<Member> others = outgoing.areUnchanged(reports) ? Stream.empty() : reported.stream();
-        Map<String, Member> all = new TreeMap<>(changed);
-        Stream.concat(own.stream().filter(branch -> !used.contains(branch.participant())), others)
-                .forEach(branch -> all.putIfAbsent(branch.participant(), branch));
-        return List.copyOf(all.values());
+        Map<String, Member> branches = new TreeMap<>(usedWithChanges);
+        for (Member branch : own) {
+            boolean mayHaveUnrecordedChanges = !usedParticipants.contains(branch.participant());
+            if (mayHaveUnrecordedChanges) {
+                branches.putIfAbsent(branch.participant(), branch);
+            }
+        }
+        if (!outgoing.areAllConfirmedUnchanged(reports)) {
+            reported.forEach(branch -> branches.putIfAbsent(branch.participant(), branch));
+        }
+        return List.copyOf(branches.values());
     }
 }

@@ -9,22 +9,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of a received request that its caller has marked as optional.
+ * The work of a received request that its caller has marked as optional. That caller may commit the transaction after
+ * an error response, so a failure here need not abort it.
  *
- * <p>The status of the response decides. Before an error response, all work of the request is undone, or else the
- * transaction aborts. Before any other response, a failure aborts the transaction as it does without the mark. The
- * branches stay open and still count the call (L8). This class is thread-safe.
+ * <p>The status of the response must tell the caller the truth about the work:
+ *
+ * <ul>
+ *   <li>Before an error response, {@link #beforeError} undoes all work of the request. If it cannot, the transaction
+ *       aborts, because it would commit work that the caller believes to have failed.
+ *   <li>Before any other response, {@link #beforeSuccess} aborts the transaction if some of the work has failed.
+ * </ul>
+ *
+ * <p>After an undo, the branches stay open and still count the call, because they vote NO if their number of calls
+ * differs from the initiator's (rule L8). This class is thread-safe.
  */
 public final class OptionalWork {
 
     /** The fate of the work of an optional call that has failed. */
     public enum Result {
         UNDONE,
-        /** The called method has declared that its exception causes no rollback. */
+        /** The work stays, as when the called method has declared that its exception causes no rollback. */
         KEPT
     }
 
     private enum State {
+        /** No response has been prepared yet. */
         WORKING,
         /** The caller may see a response that implies that the work exists. */
         REPORTED,
@@ -41,8 +50,11 @@ public final class OptionalWork {
     private final Deque<Runnable> undoActions = new ArrayDeque<>();
 
     private State state = State.WORKING;
-    private @Nullable AbortReason failure;
-    private boolean kept;
+
+    /** The first abort that {@link #deferAbort} has postponed. */
+    private @Nullable AbortReason deferredAbort;
+
+    private boolean keepRequested;
 
     OptionalWork(RollbackMark rollback, Supplier<Optional<String>> participant) {
         this.rollback = rollback;
@@ -79,23 +91,27 @@ public final class OptionalWork {
                 "an optional call failed and cannot be undone, because " + cause));
     }
 
-    /** Postpones an abort until the response is known, and returns false if it is too late for that. */
+    /**
+     * Postpones an abort until the status is known, because an error response needs none.
+     *
+     * @return false if a response already implies that the work exists, so that the transaction must abort now
+     */
     public synchronized boolean deferAbort(AbortReason reason) {
-        if (failure == null) {
-            failure = reason;
+        if (deferredAbort == null) {
+            deferredAbort = reason;
         }
         return state != State.REPORTED;
     }
 
     /** Keeps the work despite an error response, unless a part of it has been rolled back. */
     public synchronized void keep() {
-        kept = true;
+        keepRequested = true;
     }
 
     /** Prepares a response that is not an error, or whose status is still unknown. */
     public synchronized void beforeSuccess() {
-        if (failure != null) {
-            rollback.set(failure);
+        if (deferredAbort != null) {
+            rollback.set(deferredAbort);
         } else if (state == State.UNDOING) {
             rollback.set("the error response to an optional call was replaced after its work had been undone");
         } else {
@@ -107,7 +123,8 @@ public final class OptionalWork {
     public Result beforeError() {
         List<Runnable> actions;
         synchronized (this) {
-            if (kept && failure == null && state != State.UNDOING) {
+            boolean workIsIntact = deferredAbort == null && state != State.UNDOING;
+            if (keepRequested && workIsIntact) {
                 state = State.REPORTED;
                 return Result.KEPT;
             }
@@ -115,7 +132,7 @@ public final class OptionalWork {
             actions = List.copyOf(undoActions);
             undoActions.clear();
         }
-        // Without the lock, because an action waits for the unit that is running in its branch.
+        // Without the lock, because an action waits for any local transaction that is running in its branch.
         actions.forEach(Runnable::run);
         return Result.UNDONE;
     }

@@ -8,7 +8,19 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the business calls that are made in one context. This class is thread-safe. */
+/**
+ * Tracks the HTTP calls that this service makes to others in one transaction. The SDK's interceptors report each call,
+ * and the code that commits or responds asks three questions:
+ *
+ * <ul>
+ *   <li>Is a call still in flight? A commit could miss its work.
+ *   <li>May a call have made or read uncommitted changes? Only a response can confirm that it has not, with the
+ *       parameter {@code unchanged} of {@code Assent-Branch}.
+ *   <li>Which call has failed? That serves only to explain an abort.
+ * </ul>
+ *
+ * <p>This class is thread-safe.
+ */
 public final class OutgoingCalls {
 
     private final RollbackMark rollback;
@@ -16,11 +28,11 @@ public final class OutgoingCalls {
     private final Queue<Consumer<String>> writeListeners = new ConcurrentLinkedQueue<>();
     private int inFlight;
 
-    /** The requests for which no response has confirmed that they used no changes. */
-    private int unconfirmed;
+    /** The number of sent requests whose response has not confirmed them as unchanged. */
+    private int unconfirmedRequests;
 
-    /** The reports of branches in the responses that have confirmed it. */
-    private int unchangedReports;
+    /** How often the confirming responses have reported a branch. */
+    private int confirmedReports;
 
     private volatile boolean closed;
     private volatile @Nullable String lostCall;
@@ -29,7 +41,11 @@ public final class OutgoingCalls {
     /** The call that has marked the transaction rollback-only, if the mark is due to a call. */
     private volatile @Nullable FailedCall fatalFailure;
 
-    /** Creates the tracker. With repeatable calls, the transaction can commit after a lost response. */
+    /**
+     * Creates the tracker of a new context.
+     *
+     * @param repeatable whether the transaction can still commit after a call has received no response
+     */
     public OutgoingCalls(RollbackMark rollback, boolean repeatable) {
         this.rollback = rollback;
         this.repeatable = repeatable;
@@ -72,25 +88,34 @@ public final class OutgoingCalls {
         return closed;
     }
 
-    /** Records a request, which may change a known branch without that branch enlisting (rule L9). */
+    /** Records a request. Until its response confirms otherwise, it counts as one that has used changes. */
     public synchronized void requestSent() {
-        unconfirmed++;
+        unconfirmedRequests++;
     }
 
-    /** Records a response that confirms that its request used no changes, with its number of reports of branches. */
+    /**
+     * Records a response which confirms that its request has neither made nor read changes.
+     *
+     * @param reports how often the response reports a branch
+     */
     public synchronized void confirmUnchanged(int reports) {
-        unconfirmed--;
-        unchangedReports += reports;
+        unconfirmedRequests--;
+        confirmedReports += reports;
     }
 
     /** Returns whether any request may have made or read changes. */
     public synchronized boolean mayHaveUsedChanges() {
-        return unconfirmed > 0;
+        return unconfirmedRequests > 0;
     }
 
-    /** Returns whether no request has used changes. An application's own HTTP client can add further reports. */
-    synchronized boolean areUnchanged(int reports) {
-        return unconfirmed == 0 && reports == unchangedReports;
+    /**
+     * Returns whether every call is confirmed as unchanged.
+     *
+     * @param reports how often any response has reported a branch. A surplus comes from calls that this class has not
+     *     seen, such as those of the application's own HTTP client, which may have written
+     */
+    synchronized boolean areAllConfirmedUnchanged(int reports) {
+        return unconfirmedRequests == 0 && reports == confirmedReports;
     }
 
     /** Records that a call to the given host may have changed data. */

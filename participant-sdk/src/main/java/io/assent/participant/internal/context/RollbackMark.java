@@ -7,7 +7,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records why a transaction can only abort, and whether its initiating method expects that. This class is thread-safe.
+ * The rollback-only mark of a distributed transaction, with its reason.
+ *
+ * <p>The mark follows Spring's rules. It is <i>deliberate</i> if the method that began the transaction has set it, and
+ * that method then returns normally. After a failure, or a mark by an inner method that has <i>joined</i> the
+ * transaction, it ends with an exception. This class is thread-safe.
  */
 public final class RollbackMark {
 
@@ -29,23 +33,25 @@ public final class RollbackMark {
         set(new AbortReason(AbortReason.Code.INITIATOR, null, message));
     }
 
-    /** Marks the transaction at the application's request. As in Spring, that also accepts an earlier failure. */
+    /**
+     * Marks the transaction at the application's request. The abort is then deliberate even after an earlier failure.
+     */
     public synchronized void setDeliberately(String message) {
         deliberate = true;
         set(message);
     }
 
     /**
-     * Notes that this thread runs a method that joins the transaction, until the returned action runs. A mark that it sets
-     * is not deliberate, because the initiating method does not expect it.
+     * Notes that this thread runs a method that joins the transaction, until the returned action runs. A mark that it
+     * sets is not deliberate, because the initiating method does not expect it.
      */
     public Runnable join() {
-        boolean before = deliberate;
+        boolean wasDeliberate = deliberate;
         Thread thread = Thread.currentThread();
         joinedThreads.add(thread);
         return () -> {
             joinedThreads.remove(thread);
-            if (!before) {
+            if (!wasDeliberate) {
                 deliberate = false;
             }
         };

@@ -13,20 +13,32 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sets aside the local transaction that Spring has bound to the thread, or some of its synchronizations.
+ * Suspends the local transaction that Spring has bound to the thread, and knows whether that transaction has ended.
  *
  * <p>Spring keeps a transaction bound while its after-commit and after-rollback callbacks run, and has no way to ask
- * whether it has ended. Work that joined it then would never commit. The SDK's transaction listener therefore reports
- * each transaction to this class.
+ * whether it has ended. If such a callback started a saga step or a distributed transaction, that work would join the
+ * ended transaction and never commit. These entry points therefore call {@link #suspendIfEnded}.
+ *
+ * <p>The SDK's transaction listener supplies the knowledge, through {@link #afterBegin}, {@link #beforeEnd} and {@link
+ * #afterEnd}. Each thread has a stack of entries, which is empty except while those callbacks run.
  */
 public final class ThreadTransaction {
 
-    /** For an error about an enclosing transaction. The application's own advisors run before those of the SDK. */
+    /**
+     * A hint for the error messages that reject a method because a local transaction encloses it. The application's own
+     * advisors run before those of the SDK, and can have begun that transaction.
+     */
     public static final String RULE_HINT =
             " If your own advisor or <tx:advice> begins that transaction, exclude the method"
                     + " from its pointcut, and annotate it with @Transactional.";
 
-    /** A transaction whose final callbacks are running, or one that such a callback has begun. */
+    /**
+     * An entry of the thread's stack.
+     *
+     * @param ended true for a transaction whose final callbacks are running, and false for a new one that such a
+     *     callback has begun, which work may join as usual
+     * @param outer the entry below this one, or null
+     */
     private record Entry(
             TransactionExecution transaction,
             boolean ended,
@@ -44,7 +56,10 @@ public final class ThreadTransaction {
         }
     }
 
-    /** Notes that a transaction is about to commit or roll back. Its last flush is still a part of it. */
+    /**
+     * Notes that a transaction is about to commit or roll back. It has not ended yet, because its last flush follows,
+     * so an {@link EndMarker} waits for that moment.
+     */
     public static void beforeEnd(TransactionExecution transaction) {
         if (transaction.isNewTransaction() && TransactionSynchronizationManager.isSynchronizationActive()) {
             TransactionSynchronizationManager.registerSynchronization(new EndMarker(transaction));
@@ -63,10 +78,14 @@ public final class ThreadTransaction {
     /** Suspends the thread's transaction if it has ended, until the returned action runs. */
     public static Runnable suspendIfEnded() {
         Entry entry = INNERMOST.get();
-        return entry != null && entry.ended() && !entry.transaction().isCompleted() ? suspend() : () -> {};
+        boolean inFinalCallbacks =
+                entry != null && entry.ended() && !entry.transaction().isCompleted();
+        return inFinalCallbacks ? suspend() : () -> {};
     }
 
-    /** Leaves the thread without a transaction, a connection and a persistence context, until the returned action runs. */
+    /**
+     * Leaves the thread without a transaction, a connection and a persistence context, until the returned action runs.
+     */
     public static Runnable suspend() {
         Entry entry = INNERMOST.get();
         INNERMOST.remove();
@@ -121,7 +140,10 @@ public final class ThreadTransaction {
         return removed;
     }
 
-    /** Runs before the application's callbacks, even those with the highest ordinary precedence. */
+    /**
+     * Pushes the entry of an ended transaction. It is the first of the final callbacks, and so precedes even those of
+     * the application that have the highest ordinary precedence.
+     */
     private record EndMarker(TransactionExecution transaction) implements TransactionSynchronization, PriorityOrdered {
 
         @Override
@@ -129,7 +151,7 @@ public final class ThreadTransaction {
             return HIGHEST_PRECEDENCE;
         }
 
-        /** Spring keeps callbacks in a set, and an object's first identity hash is slow. */
+        /** Constant, because Spring keeps callbacks in a set, and the first identity hash of a transaction is slow. */
         @Override
         public int hashCode() {
             return 0;
@@ -140,7 +162,10 @@ public final class ThreadTransaction {
             afterCompletion(STATUS_COMMITTED);
         }
 
-        /** A transaction without a synchronization of its own has completed long before the enclosing one calls this. */
+        /**
+         * Ignores a transaction that Spring has already cleaned up. That happens if it had no synchronization of its
+         * own, so that this marker runs much later, with the callbacks of the enclosing transaction.
+         */
         @Override
         public void afterCompletion(int status) {
             if (!transaction.isCompleted()) {

@@ -5,15 +5,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Observes work on this thread that would survive the abort of a caller's transaction or saga. It serves only warnings,
- * and affects no outcome. An instance watches one request or one {@code @Branch} method, and is confined to its thread.
+ * Notices work on this thread that would stay in effect if a caller's transaction or saga failed, so that the SDK can
+ * warn about it. It affects no outcome.
+ *
+ * <p>A watch covers one request or one {@code @Branch} method, from {@link #begin} to {@link #close}, and is confined
+ * to its thread. Watches can nest. Connections and HTTP clients report to the thread's watches through the static
+ * methods, which do nothing if it has none.
+ *
+ * <p>For the same warnings, the thread also remembers whether it runs an {@linkplain #asyncMethod asynchronous method}
+ * that has left its caller's transaction behind.
  */
 public final class WriteWatch implements AutoCloseable {
 
-    private record Observed(
+    /** A thread's innermost watch and its asynchronous method. The thread-local is null if it has neither. */
+    private record ThreadState(
             @Nullable WriteWatch innermost, @Nullable String asyncMethod) {}
 
-    private static final ThreadLocal<@Nullable Observed> CURRENT = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable ThreadState> CURRENT = new ThreadLocal<>();
 
     private final @Nullable WriteWatch outer = innermost();
     private final Consumer<String> listener;
@@ -23,7 +31,8 @@ public final class WriteWatch implements AutoCloseable {
     /**
      * Watches this thread until the instance is closed.
      *
-     * @param listener receives the {@linkplain #report reports}, and the first write outside a branch
+     * @param listener receives the phrase of each {@linkplain #report report}, and "changes data" at the first write
+     *     outside a branch
      */
     public static WriteWatch begin(Consumer<String> listener) {
         WriteWatch watch = new WriteWatch(listener);
@@ -36,17 +45,17 @@ public final class WriteWatch implements AutoCloseable {
     }
 
     private static @Nullable WriteWatch innermost() {
-        Observed observed = CURRENT.get();
-        return observed == null ? null : observed.innermost;
+        ThreadState state = CURRENT.get();
+        return state == null ? null : state.innermost;
     }
 
     /** Returns the {@code @Async} method that this thread runs for a caller with a transaction, or null. */
     public static @Nullable String asyncMethod() {
-        Observed observed = CURRENT.get();
-        return observed == null ? null : observed.asyncMethod;
+        ThreadState state = CURRENT.get();
+        return state == null ? null : state.asyncMethod;
     }
 
-    /** Gives this thread that {@code @Async} method, or none, until the returned action runs. */
+    /** Sets the result of {@link #asyncMethod} on this thread, until the returned action runs. */
     public static Runnable bindAsyncMethod(@Nullable String name) {
         String before = asyncMethod();
         set(innermost(), name);
@@ -54,24 +63,28 @@ public final class WriteWatch implements AutoCloseable {
     }
 
     private static void set(@Nullable WriteWatch innermost, @Nullable String asyncMethod) {
-        CURRENT.set(innermost == null && asyncMethod == null ? null : new Observed(innermost, asyncMethod));
+        CURRENT.set(innermost == null && asyncMethod == null ? null : new ThreadState(innermost, asyncMethod));
     }
 
-    /** Reports work other than a statement, in a phrase such as "begins its own transaction". */
+    /** Tells every watch about independent work other than SQL, in a phrase such as "begins its own transaction". */
     public static void report(String work) {
         for (WriteWatch watch = innermost(); watch != null; watch = watch.outer) {
             watch.listener.accept(work);
         }
     }
 
-    /** Reports a statement on the connection of a branch. */
+    /** Tells every watch about a statement on the connection of a branch, and whether it changes data. */
     public static void inBranch(boolean writes) {
         for (WriteWatch watch = innermost(); watch != null; watch = watch.outer) {
             watch.wroteInBranch |= writes;
         }
     }
 
-    /** Reports a statement on any other connection. It is examined only if the thread is watched. */
+    /**
+     * Tells the innermost watch about a statement on any other connection.
+     *
+     * @param writes whether the statement changes data. It is evaluated only if a watch still needs the answer
+     */
     public static void outsideBranch(BooleanSupplier writes) {
         WriteWatch watch = innermost();
         if (watch != null && !watch.wroteIndependently && writes.getAsBoolean()) {
@@ -80,6 +93,7 @@ public final class WriteWatch implements AutoCloseable {
         }
     }
 
+    /** Returns whether the watched code has changed data outside its branch, and none inside it. */
     public boolean hasWrittenOnlyIndependently() {
         return wroteIndependently && !wroteInBranch;
     }
