@@ -18,30 +18,38 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Tracks the known coordinators and the order in which to try them.
+ * Tracks the known coordinators, their availability, and the order in which a request tries them.
  *
- * <p>Only configured coordinators, and the cluster nodes that they report, are ever contacted. A URL in a header is
- * only a hint that selects among them.
+ * <p>A coordinator is known if it is <i>configured</i> in {@code assent.coordinators}, or <i>discovered</i> in the
+ * cluster's list of nodes. No other is ever contacted, so a leader's URL in a response is only a hint that selects
+ * among them.
+ *
+ * <p>Each transaction belongs to a Raft group, and the directory remembers the last leader of each group by its number.
+ * A request whose group is not known in advance passes one of the negative constants instead, under which the directory
+ * remembers a leader in the same way. This class is thread-safe.
  */
 final class CoordinatorDirectory {
 
-    /** The key of the leader that begins transactions without an idempotency key. Group numbers start at 0. */
+    /** The group whose leader collects the reports of services, and where a commit pause begins. */
+    static final int FIRST_GROUP = 0;
+
+    /** In place of a group, for a request that any leader can serve, such as a begin without an idempotency key. */
     static final int ANY_GROUP = -1;
 
-    /** The key of the leader that last began a transaction with an idempotency key. */
+    /** In place of a group, for a begin with an idempotency key. */
     static final int KEYED = -2;
 
-    /** The key of the leader that last served a request about a saga. */
+    /** In place of a group, for a request about a saga. */
     static final int SAGAS = -3;
 
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
-    private static final Pattern HTTP = Pattern.compile("(?i)https?");
+    private static final Pattern HTTP_SCHEME = Pattern.compile("(?i)https?");
 
     private final List<URI> configured;
     private final Map<Integer, URI> leaders = new ConcurrentHashMap<>();
     private final Set<URI> unreachable = ConcurrentHashMap.newKeySet();
     private final AtomicInteger rotation = new AtomicInteger();
-    private volatile Set<URI> published = Set.of();
+    private volatile Set<URI> discovered = Set.of();
     private volatile Deadline nextRefresh = Deadline.in(Duration.ZERO);
     private volatile ContactStatus contact = ContactStatus.NONE;
 
@@ -62,7 +70,7 @@ final class CoordinatorDirectory {
     /** Returns the configured coordinators and the nodes that they have reported. */
     List<URI> known() {
         List<URI> all = new ArrayList<>(configured);
-        all.addAll(published);
+        all.addAll(discovered);
         return all;
     }
 
@@ -80,7 +88,7 @@ final class CoordinatorDirectory {
         int first = Math.floorMod(rotation.getAndIncrement(), configured.size());
         order.addAll(configured.subList(first, configured.size()));
         order.addAll(configured.subList(0, first));
-        order.addAll(published);
+        order.addAll(discovered);
         for (URI coordinator : unreachable) {
             if (!coordinator.equals(leader) && order.remove(coordinator)) {
                 order.add(coordinator);
@@ -105,16 +113,17 @@ final class CoordinatorDirectory {
     }
 
     /**
-     * Selects the leader of a random group for transactions without a key. A leader begins them in its own groups, so
-     * the load would otherwise never reach new groups. One node at a time keeps this service's batches full.
+     * Makes the leader of a random group the first choice for {@link #ANY_GROUP}. A node begins transactions in the
+     * groups that it leads, so a service that stayed with one node would never use new groups. It uses one node at a
+     * time, because its requests then form larger batches.
      */
     void selectRandomLeader(ClusterView cluster) {
         if (cluster.groups().size() > 1) {
-            String leader = cluster.groups()
+            String leaderId = cluster.groups()
                     .get(ThreadLocalRandom.current().nextInt(cluster.groups().size()))
                     .leader();
             cluster.nodes().stream()
-                    .filter(node -> node.id().equals(leader))
+                    .filter(node -> node.id().equals(leaderId))
                     .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
                     .filter(url -> !unreachable.contains(base(url)))
                     .forEach(url -> recordLeader(ANY_GROUP, url));
@@ -122,7 +131,7 @@ final class CoordinatorDirectory {
     }
 
     private boolean isKnown(URI coordinator) {
-        return configured.contains(coordinator) || published.contains(coordinator);
+        return configured.contains(coordinator) || discovered.contains(coordinator);
     }
 
     /** Records whether the last attempt to connect to a coordinator succeeded. */
@@ -156,22 +165,22 @@ final class CoordinatorDirectory {
     }
 
     /** Replaces the discovered nodes with those that the cluster has reported, and forgets all others. */
-    void updatePublished(List<ClusterView.Node> nodes) {
+    void updateDiscovered(List<ClusterView.Node> nodes) {
         Set<URI> others = nodes.stream()
                 .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
                 .filter(url -> url.getHost() != null
-                        && HTTP.matcher(String.valueOf(url.getScheme())).matches())
+                        && HTTP_SCHEME.matcher(String.valueOf(url.getScheme())).matches())
                 .map(CoordinatorDirectory::base)
                 .collect(Collectors.toCollection(LinkedHashSet::new));
         configured.forEach(others::remove);
-        published = Set.copyOf(others);
+        discovered = Set.copyOf(others);
         leaders.values().removeIf(leader -> !isKnown(leader));
         unreachable.removeIf(coordinator -> !isKnown(coordinator));
         nextRefresh = Deadline.in(REFRESH_INTERVAL);
     }
 
     /** Returns whether the node list is due for a refresh, and if so starts the next refresh interval. */
-    boolean mayRefresh() {
+    boolean tryBeginRefresh() {
         boolean due = nextRefresh.isOver();
         if (due) {
             nextRefresh = Deadline.in(REFRESH_INTERVAL);

@@ -36,7 +36,14 @@ import org.springframework.http.MediaType;
 import org.springframework.util.StringUtils;
 import tools.jackson.core.JacksonException;
 
-/** Sends a single request to one coordinator and interprets the response. Never retries. */
+/**
+ * Sends a single request to one coordinator, and never retries. The result is a {@link Response}, a {@link
+ * CoordinatorRefusedException} for a final rejection, or a {@link NoResponseException} if a retry may succeed.
+ *
+ * @param plain the client for {@code http} URLs
+ * @param secure the client for {@code https} URLs
+ * @param requestTimeout the timeout for the headers of a response
+ */
 record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity security, Duration requestTimeout) {
 
     /** The additional time allowed for the body of a response, beyond the request timeout. */
@@ -44,10 +51,28 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
 
     private static final int MAX_QUOTED_LENGTH = 500;
 
+    /**
+     * A final response.
+     *
+     * @param body the parsed body
+     * @param leader the group's leader, if the response names it
+     */
+    record Response<T>(T body, Optional<URI> leader) {
+
+        static <T> Response<T> of(T body) {
+            return new Response<>(body, Optional.empty());
+        }
+
+        /** Returns a copy with another body. */
+        <U> Response<U> withBody(U other) {
+            return new Response<>(other, leader);
+        }
+    }
+
     /** Creates a client with its own connections. The request timeout covers only the response headers. */
     CoordinatorHttp(ClientSecurity security, Duration connectTimeout, Duration requestTimeout) {
-        // Response handlers never block, and a thread handoff costs more than reading the response. Only TLS benefits
-        // from several threads.
+        // The plain client has no thread pool, because response handlers never block, and a thread handoff costs more
+        // than reading the response. Only TLS benefits from several threads.
         this(
                 builder(security.tls(), connectTimeout).executor(Runnable::run).build(),
                 builder(security.tls(), connectTimeout).build(),
@@ -73,7 +98,8 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
      * @throws NoResponseException if there is no response
      */
     <T> CompletableFuture<T> post(URI url, byte[] json, HttpResponse.BodyHandler<T> reader) {
-        return start(request(HttpMethod.POST, url, json).build(), reader).body();
+        return sendAndAwaitHeaders(request(HttpMethod.POST, url, json).build(), reader)
+                .body();
     }
 
     private HttpRequest.Builder request(HttpMethod method, URI url, byte @Nullable [] json) {
@@ -87,24 +113,6 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
     }
 
     /**
-     * A final response.
-     *
-     * @param body the parsed body
-     * @param leader the group's leader, if the response names it
-     */
-    record Response<T>(T body, Optional<URI> leader) {
-
-        static <T> Response<T> of(T body) {
-            return new Response<>(body, Optional.empty());
-        }
-
-        /** Returns a copy with another body. */
-        <U> Response<U> as(U other) {
-            return new Response<>(other, leader);
-        }
-    }
-
-    /**
      * Sends a request once.
      *
      * @param body the object to send as JSON, or null
@@ -112,8 +120,8 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
      * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
-        return read(
-                exchange(request(method, url, body == null ? null : WireJson.MAPPER.writeValueAsBytes(body))), type);
+        byte[] json = body == null ? null : WireJson.MAPPER.writeValueAsBytes(body);
+        return read(exchange(request(method, url, json)), type);
     }
 
     <T> Response<T> get(URI node, String path, Class<T> type) {
@@ -125,8 +133,8 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         Received received = exchange(request(HttpMethod.POST, url, WireJson.MAPPER.writeValueAsBytes(body))
                 .header(Headers.IDEMPOTENCY_KEY, key));
         Response<TransactionView> begun = read(received, TransactionView.class);
-        return begun.as(new CoordinatorClient.KeyedBegin(
-                begun.body(), received.head().statusCode() == HttpStatus.CREATED.value()));
+        boolean created = received.head().statusCode() == HttpStatus.CREATED.value();
+        return begun.withBody(new CoordinatorClient.KeyedBegin(begun.body(), created));
     }
 
     /**
@@ -143,18 +151,24 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         if (ProxyPages.isProxyPage(status, header(head, HttpHeaders.CONTENT_TYPE), received.body())) {
             throw new NoResponseException(url.getAuthority() + ": " + ProxyPages.describe(status), Duration.ZERO, null);
         }
-        String text = received.isProblem() ? String.valueOf(problem(received).detail()) : received.body();
-        if ((HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
-                || status == HttpStatus.TOO_MANY_REQUESTS.value()) {
+        String text =
+                received.isProblem() ? String.valueOf(readProblem(received).detail()) : received.body();
+        if (isTransient(status)) {
             throw new NoResponseException(
                     url.getAuthority() + ": status " + status + ", " + StringUtils.truncate(text, MAX_QUOTED_LENGTH),
-                    duration(header(head, HttpHeaders.RETRY_AFTER)),
+                    parseRetryAfter(header(head, HttpHeaders.RETRY_AFTER)),
                     null);
         }
         return new Response<>(
                 new TextRequests.Reply(status, text, received.isProblem()), url(header(head, Headers.LEADER)));
     }
 
+    private static boolean isTransient(int status) {
+        return (HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
+                || status == HttpStatus.TOO_MANY_REQUESTS.value();
+    }
+
+    /** A complete response that has not been interpreted yet. {@code head} has its status and headers. */
     private record Received(HttpResponse<?> head, String body) {
 
         boolean isProblem() {
@@ -162,22 +176,25 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         }
     }
 
+    /** Sends the request, and waits for the whole response. */
     private Received exchange(HttpRequest.Builder request) {
         Deadline until = Deadline.in(requestTimeout.plus(BODY_GRACE_PERIOD));
         HttpResponse<CompletableFuture<byte[]>> response =
-                start(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+                sendAndAwaitHeaders(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         try {
-            return new Received(
-                    response,
-                    new String(
-                            await(response.body(), until.left(), response.uri().toString()), UTF_8));
+            byte[] body = await(response.body(), until.left(), response.uri().toString());
+            return new Received(response, new String(body, UTF_8));
         } finally {
-            response.body().cancel(false);
+            response.body().cancel(false); // Closes the connection if the body is still incomplete.
         }
     }
 
-    /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
-    private <T> HttpResponse<CompletableFuture<T>> start(HttpRequest request, HttpResponse.BodyHandler<T> reader) {
+    /**
+     * Sends the request, and returns when the headers of the response have arrived. It does not use {@code sendAsync},
+     * which completes on the common pool, because the application may keep that pool busy.
+     */
+    private <T> HttpResponse<CompletableFuture<T>> sendAndAwaitHeaders(
+            HttpRequest request, HttpResponse.BodyHandler<T> reader) {
         URI url = request.uri();
         HttpClient client = "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
         try {
@@ -212,23 +229,24 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         return new NoResponseException(url + ": the thread was interrupted", Duration.ZERO, cause);
     }
 
+    /** Returns the JSON body of a successful response, and throws for any other. */
     private static <T> Response<T> read(Received received, Class<T> type) {
         HttpResponse<?> response = received.head();
         if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
             throw toException(
                     HttpMethod.valueOf(response.request().method()),
                     response.uri(),
-                    problem(received),
+                    readProblem(received),
                     header(response, HttpHeaders.RETRY_AFTER));
         }
-        T body = body(received, type);
+        T body = parseJson(received, type);
         if (body == null) {
             throw new NoResponseException(response.uri() + ": empty response", Duration.ZERO, null);
         }
         return new Response<>(body, url(header(response, Headers.LEADER)));
     }
 
-    private static <T> @Nullable T body(Received received, Class<T> type) {
+    private static <T> @Nullable T parseJson(Received received, Class<T> type) {
         try {
             return received.body().isEmpty() ? null : WireJson.MAPPER.readValue(received.body(), type);
         } catch (JacksonException e) {
@@ -251,17 +269,22 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
         String message = url + ": status " + problem.status() + ", " + problem.detail();
         if (type == ProblemType.OVERLOADED) {
-            return NoResponseException.overloaded(message, duration(retryAfter));
+            return NoResponseException.overloaded(message, parseRetryAfter(retryAfter));
         }
-        return type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError()
+        // Without a known type, a 4xx status may come from a proxy or a wrong address, so another node may still serve
+        // the request.
+        boolean finalRejection =
+                type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError();
+        return finalRejection
                 ? new CoordinatorRefusedException(method + " " + url.getPath(), problem.status(), problem)
-                : new NoResponseException(message, duration(retryAfter), null);
+                : new NoResponseException(message, parseRetryAfter(retryAfter), null);
     }
 
-    private static ProblemView problem(Received received) {
+    /** Returns the problem details of an error response, or a substitute if it has none. */
+    private static ProblemView readProblem(Received received) {
         HttpResponse<?> response = received.head();
         if (received.isProblem()) {
-            ProblemView problem = body(received, ProblemView.class);
+            ProblemView problem = parseJson(received, ProblemView.class);
             if (problem != null && problem.type() != null) {
                 return problem;
             }
@@ -279,7 +302,7 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         }
     }
 
-    private static Duration duration(@Nullable String seconds) {
+    private static Duration parseRetryAfter(@Nullable String seconds) {
         try {
             return seconds == null ? Duration.ZERO : Duration.ofSeconds(Integer.parseUnsignedInt(seconds.trim()));
         } catch (NumberFormatException e) {

@@ -11,8 +11,12 @@ import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
- * Tries a request at each coordinator in turn, and retries with exponential backoff until one responds or the deadline
- * expires. Use it only for requests that are safe to retry.
+ * Retries one request in rounds until a coordinator responds or the {@link Limits} are reached. A round tries each
+ * coordinator in turn, and the pauses between rounds grow exponentially. Use it only for requests that are safe to
+ * retry.
+ *
+ * <p>It also tells the {@link CoordinatorDirectory} which nodes accept connections, and whether the cluster is
+ * available.
  */
 final class CoordinatorRetry<T> {
 
@@ -67,26 +71,30 @@ final class CoordinatorRetry<T> {
      * @throws NoResponseException the last failure, if no coordinator responded in time
      */
     static <T> T call(CoordinatorDirectory coordinators, int group, Limits limits, Function<URI, T> request) {
-        CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, limits, request);
+        CoordinatorRetry<T> retry = new CoordinatorRetry<>(coordinators, group, limits, request);
         ExponentialBackOff exponential = new ExponentialBackOff(INITIAL_BACKOFF.toMillis(), 2);
         exponential.setMaxInterval(MAX_BACKOFF.toMillis());
         BackOffExecution backOff = exponential.start();
         while (true) {
             try {
-                return round.execute();
+                return retry.runRound();
             } catch (NoResponseException e) {
-                if (round.isExhausted() || !round.pause(backOff.nextBackOff(), e.retryAfter())) {
+                if (retry.isExhausted() || !retry.pause(backOff.nextBackOff(), e.retryAfter())) {
                     throw e;
                 }
             }
         }
     }
 
-    /** Runs one round, which tries each coordinator once without pausing. */
-    private T execute() {
+    /**
+     * Tries each coordinator once, without pausing.
+     *
+     * @throws NoResponseException the last failure, if none has responded
+     */
+    private T runRound() {
         Deadline deadlineIfUnreachable = Deadline.in(limits.unreachableTimeout());
         boolean anyReachable = false;
-        boolean pending = false;
+        boolean anyStillWorking = false;
         NoResponseException last = null;
         for (URI coordinator : coordinators.inOrder(group)) {
             if (last != null && limits.until().isOver()) {
@@ -100,21 +108,21 @@ final class CoordinatorRetry<T> {
             } catch (NoResponseException e) {
                 coordinators.recordReachable(coordinator, !e.isUnreachable());
                 anyReachable |= !e.isUnreachable();
-                pending |= e.isPending();
+                anyStillWorking |= e.isPending();
                 last = e;
                 if (e.isOverloaded()) {
                     break; // The others would forward it to the same leader and add to its load.
                 }
                 coordinators.forgetLeader(group, coordinator);
             } catch (TransactionException e) {
-                coordinators.recordSuccess();
+                coordinators.recordSuccess(); // A final rejection also shows that the cluster is available.
                 throw e;
             }
         }
         if (last == null) {
             throw new IllegalStateException("The list of coordinators is empty");
         }
-        recordContact(last, pending);
+        recordAvailability(last, anyStillWorking);
         if (anyReachable) {
             unreachableDeadline = null;
         } else if (unreachableDeadline == null) {
@@ -123,9 +131,12 @@ final class CoordinatorRetry<T> {
         throw last;
     }
 
-    /** Records the result of a failed round. An interrupted round says nothing about the coordinators. */
-    private void recordContact(NoResponseException last, boolean pending) {
-        if (pending) {
+    /**
+     * Records what a failed round says about the cluster. It is available if a coordinator only needs more time, and an
+     * interrupted round says nothing.
+     */
+    private void recordAvailability(NoResponseException last, boolean anyStillWorking) {
+        if (anyStillWorking) {
             coordinators.recordSuccess();
         } else if (!Thread.currentThread().isInterrupted()) {
             coordinators.recordFailure(String.valueOf(last.getMessage()));
@@ -138,10 +149,10 @@ final class CoordinatorRetry<T> {
                 .nextLong(
                         Math.max(intervalMillis / 2, INITIAL_BACKOFF.toMillis()),
                         Math.min(intervalMillis * 3 / 2, MAX_BACKOFF.toMillis()));
+        long wanted = Math.max(jittered, retryAfter.toMillis());
+        long untilDeadline = limits.until().left().toMillis() + 1; // Rounded up.
         try {
-            Thread.sleep(Math.min(
-                    Math.max(jittered, retryAfter.toMillis()),
-                    limits.until().left().toMillis() + 1));
+            Thread.sleep(Math.min(wanted, untilDeadline));
             return true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

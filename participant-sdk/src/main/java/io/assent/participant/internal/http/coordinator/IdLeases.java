@@ -20,11 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leases transaction IDs in the background while the service begins many transactions, so that a begin needs no
+ * Begins transactions in advance while the service is busy, so that {@link RestCoordinatorClient#begin} needs no
  * request.
  *
- * <p>A caller never waits for a lease. If no ID is at hand, for example because the coordinators are of a release
- * without leases, it sends an ordinary begin request. This class is thread-safe.
+ * <p>A <i>lease</i> is a set of such transactions. Their IDs may be put to use for {@link LeaseRequest#DURATION}, after
+ * which the unused ones are released. An ID fits only the begin request with which it was leased, so each distinct
+ * request, or <i>kind</i>, has its own {@link LeasePool} and background thread.
+ *
+ * <p>A caller never waits for a lease. If no ID is at hand, for example because the coordinators are too old for
+ * leases, it sends an ordinary begin request. This class is thread-safe.
  */
 final class IdLeases {
 
@@ -34,9 +38,11 @@ final class IdLeases {
     private static final Duration EXPIRY_CHECK_INTERVAL = Duration.ofMillis(100);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
     private static final Duration PAUSE_AFTER_REJECTION = Duration.ofMinutes(1);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final Logger LOG = LoggerFactory.getLogger(IdLeases.class);
 
+    /** The requests to the coordinators. */
     interface Requests {
         List<TransactionId> lease(LeaseRequest request, Deadline until);
 
@@ -58,12 +64,7 @@ final class IdLeases {
 
     /** Returns the ID of a transaction that has been begun with an equal request, if one is at hand. */
     Optional<TransactionId> take(BeginRequest request) {
-        // A planned change of leader cannot pass on an active Paxos Commit transaction.
-        if (Protocol.PAXOS_COMMIT.name().equals(request.protocol())) {
-            return Optional.empty();
-        }
-        // Labels usually differ in each transaction, and their kinds would displace those that can use leases.
-        if (request.labels() != null) {
+        if (!canBeLeased(request)) {
             return Optional.empty();
         }
         long now = clock.getAsLong();
@@ -82,8 +83,18 @@ final class IdLeases {
     }
 
     /**
-     * Provides no IDs until those requested so far have expired, because their leader may have crashed. A transaction
-     * with such an ID would abort, whereas a begin request waits for the next leader.
+     * Excludes Paxos Commit, because a planned change of leader cannot pass on an active transaction of that protocol.
+     * Also excludes labels, which usually differ in each transaction, so that their kinds would displace the useful
+     * ones.
+     */
+    private static boolean canBeLeased(BeginRequest request) {
+        return !Protocol.PAXOS_COMMIT.name().equals(request.protocol()) && request.labels() == null;
+    }
+
+    /**
+     * Provides no IDs until those requested so far have expired. The client calls this when a coordinator is
+     * unreachable, because their leader may have crashed. A transaction with such an ID would abort, whereas a begin
+     * request waits for the next leader.
      */
     void suspend() {
         suspendedUntil = clock.getAsLong() + LeaseRequest.DURATION.toNanos();
@@ -133,6 +144,7 @@ final class IdLeases {
             return id;
         }
 
+        /** Returns how many IDs to lease now. */
         private int shortfall(long now) {
             return closed || now - pausedUntil < 0 ? 0 : pool.shortfall(now);
         }
@@ -141,9 +153,8 @@ final class IdLeases {
             try {
                 do {
                     refill();
-                    pool.removeExpired(clock.getAsLong() + (closed ? LeaseRequest.DURATION.toNanos() : 0))
-                            .forEach(this::release);
-                    // A request may have consumed the permit with which a caller woke this thread.
+                    releaseExpired();
+                    // A wake-up can get lost while this thread waits for a response, so it checks before it parks.
                     if (shortfall(clock.getAsLong()) == 0) {
                         LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
                     }
@@ -151,6 +162,13 @@ final class IdLeases {
             } finally {
                 running.set(false);
             }
+        }
+
+        /** Once the instance is closed, every lease counts as expired. */
+        private void releaseExpired() {
+            long now = clock.getAsLong();
+            long cutoff = closed ? now + LeaseRequest.DURATION.toNanos() : now;
+            pool.removeExpired(cutoff).forEach(this::release);
         }
 
         private void refill() {
@@ -163,7 +181,8 @@ final class IdLeases {
                 pool.add(
                         requests.lease(new LeaseRequest(request, count), Deadline.in(LeaseRequest.DURATION)),
                         requestedAt);
-                if (clock.getAsLong() - requestedAt > LeaseRequest.DURATION.toNanos() - LeasePool.RESERVE_NANOS) {
+                long usableNanos = LeaseRequest.DURATION.toNanos() - (clock.getAsLong() - requestedAt);
+                if (usableNanos < LeasePool.RESERVE_NANOS) {
                     pause(PAUSE_AFTER_FAILURE); // Most IDs would expire unused, which adds to the coordinator's load.
                 }
             } catch (RuntimeException e) {
@@ -178,7 +197,7 @@ final class IdLeases {
 
         private void release(List<TransactionId> unused) {
             try {
-                requests.release(unused, Deadline.in(PAUSE_AFTER_FAILURE));
+                requests.release(unused, Deadline.in(RELEASE_TIMEOUT));
             } catch (RuntimeException e) {
                 LOG.debug("Failed to release {} leased transactions. They abort at their deadline.", unused.size(), e);
             }

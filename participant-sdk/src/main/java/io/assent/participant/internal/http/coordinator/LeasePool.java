@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The leased IDs for one kind of transaction, and the rate at which the service begins that kind. Times are
- * {@link System#nanoTime} values. This class is thread-safe.
+ * The IDs that {@link IdLeases} has leased for one kind of transaction. The pool measures how often the service begins
+ * that kind, and derives when to lease more IDs, and how many. Times are {@link System#nanoTime} values. This class is
+ * thread-safe.
  */
 final class LeasePool {
 
@@ -22,22 +23,25 @@ final class LeasePool {
     static final long RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     /**
-     * A lease has the IDs for this long. They are used after the reserve, so the sum of both times must stay below
-     * {@link LeaseRequest#DURATION}.
+     * A new lease has enough IDs for this long. Their use starts when the reserve has run out, so the sum of both times
+     * must stay below {@link LeaseRequest#DURATION}, or the last ones would expire unused.
      */
     private static final long SUPPLY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    private static final int MAX_RESERVE = 512;
+    private static final int MAX_RESERVE_IDS = 512;
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private record Lease(Deque<TransactionId> ids, long expiresAt) {}
 
     private final Deque<Lease> leases = new ArrayDeque<>();
+
+    /** The unused IDs of each expired lease, until they are released. */
     private final List<List<TransactionId>> expired = new ArrayList<>();
-    private long rate;
-    private int begins;
+
+    private long beginsPerSecond;
+    private int beginsCounted;
     private long countingSince;
-    private boolean demanded;
+    private boolean begunSinceLastLease;
 
     LeasePool(long now) {
         countingSince = now;
@@ -45,13 +49,7 @@ final class LeasePool {
 
     /** Counts a begin, and removes and returns the oldest ID that may still be used. */
     synchronized Optional<TransactionId> take(long now) {
-        begins++;
-        if (now - countingSince >= SECOND) {
-            rate = begins * SECOND / (now - countingSince);
-            begins = 0;
-            countingSince = now;
-        }
-        demanded = true;
+        countBegin(now);
         expire(now);
         Lease oldest = leases.peek();
         if (oldest == null) {
@@ -63,6 +61,16 @@ final class LeasePool {
         return Optional.of(oldest.ids().remove());
     }
 
+    private void countBegin(long now) {
+        beginsCounted++;
+        if (now - countingSince >= SECOND) {
+            beginsPerSecond = beginsCounted * SECOND / (now - countingSince);
+            beginsCounted = 0;
+            countingSince = now;
+        }
+        begunSinceLastLease = true;
+    }
+
     private void expire(long now) {
         while (!leases.isEmpty() && now - leases.getFirst().expiresAt() >= 0) {
             expired.add(List.copyOf(leases.remove().ids()));
@@ -71,25 +79,24 @@ final class LeasePool {
 
     /** Returns how many IDs to lease now. That is none unless a transaction has begun since the last lease. */
     synchronized int shortfall(long now) {
-        if (!demanded || rate < MIN_RATE) {
+        if (!begunSinceLastLease || beginsPerSecond < MIN_RATE) {
             return 0;
         }
-        int lasting = leases.stream()
+        int lastingIds = leases.stream()
                 .filter(lease -> lease.expiresAt() - now > RESERVE_NANOS)
                 .mapToInt(lease -> lease.ids().size())
                 .sum();
-        return lasting > expectedBegins(RESERVE_NANOS, MAX_RESERVE)
-                ? 0
-                : expectedBegins(SUPPLY_NANOS, LeaseRequest.MAX_COUNT);
+        boolean reserveIsCovered = lastingIds > expectedBegins(RESERVE_NANOS, MAX_RESERVE_IDS);
+        return reserveIsCovered ? 0 : expectedBegins(SUPPLY_NANOS, LeaseRequest.MAX_COUNT);
     }
 
     private int expectedBegins(long nanos, int limit) {
-        return (int) Math.min(limit, rate * nanos / SECOND);
+        return (int) Math.min(limit, beginsPerSecond * nanos / SECOND);
     }
 
     /** Adds the IDs of a lease, which may be none, that was requested at the given time. */
     synchronized void add(List<TransactionId> ids, long requestedAt) {
-        demanded = false;
+        begunSinceLastLease = false;
         if (!ids.isEmpty()) {
             leases.add(new Lease(new ArrayDeque<>(ids), requestedAt + LeaseRequest.DURATION.toNanos()));
         }

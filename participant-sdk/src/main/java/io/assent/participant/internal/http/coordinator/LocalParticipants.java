@@ -20,8 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The participants of this process. One of them receives its COMMIT from the response to the commit request (rule L11),
- * and handles it exactly like a request to its endpoint. This class is thread-safe.
+ * Lets the initiator commit one of its own branches without a request from the coordinator. The coordinator announces
+ * the decision inside its response to the commit request, which is called an <i>inline commit</i> (rule L11). This
+ * class knows the participants of this process, and passes that COMMIT to the same handler as a request to their
+ * endpoint. It is thread-safe.
  */
 public final class LocalParticipants {
 
@@ -29,9 +31,26 @@ public final class LocalParticipants {
 
     private final Map<String, Participant> byId = new ConcurrentHashMap<>();
 
-    /** {@code horizons} has the last horizon of each group. Only a new one is passed on, because that causes a lookup. */
+    /**
+     * A registered participant.
+     *
+     * @param lastHorizons the last horizon that it has received here, by group. Up to a horizon, all transactions of
+     *     the group have expired
+     */
     private record Participant(
-            Predicate<String> hasEndpoint, Function<MessageBatch, ReplyBatch> handler, Map<Integer, String> horizons) {}
+            Predicate<String> hasEndpoint,
+            Function<MessageBatch, ReplyBatch> handler,
+            Map<Integer, String> lastHorizons) {
+
+        /** Remembers the horizon, and returns it only if it has changed, because each one causes a lookup. */
+        List<String> horizonIfNew(int group, @Nullable String horizon) {
+            if (horizon == null) {
+                return List.of();
+            }
+            String previous = lastHorizons.put(group, horizon);
+            return horizon.equals(previous) ? List.of() : List.of(horizon);
+        }
+    }
 
     /** The COMMIT of one local branch inside the commit response. Confined to the requesting thread. */
     static final class InlineCommit {
@@ -55,10 +74,7 @@ public final class LocalParticipants {
         /** Processes COMMIT, and returns whether the participant has acknowledged it. */
         boolean commit(@Nullable String horizon) {
             TransactionId transaction = message.transaction();
-            List<String> horizons =
-                    horizon == null || horizon.equals(participant.horizons().put(transaction.group(), horizon))
-                            ? List.of()
-                            : List.of(horizon);
+            List<String> horizons = participant.horizonIfNew(transaction.group(), horizon);
             try {
                 List<ReplyForm> replies = participant
                         .handler()
@@ -87,7 +103,10 @@ public final class LocalParticipants {
         byId.put(id, new Participant(hasEndpoint, handler, new ConcurrentHashMap<>()));
     }
 
-    /** Returns the first branch of this process that may need COMMIT. Any others receive requests, so that all commit in parallel. */
+    /**
+     * Returns the inline commit for the first branch of this process that has not voted READ_ONLY. Any other branch
+     * receives a request as usual, so that all commit in parallel.
+     */
     Optional<InlineCommit> find(TransactionId transaction, List<Member> members) {
         for (Member member : members) {
             Participant own = byId.get(member.participant());

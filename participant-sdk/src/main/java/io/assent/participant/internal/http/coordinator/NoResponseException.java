@@ -18,22 +18,28 @@ final class NoResponseException extends RuntimeException {
         OVERLOADED
     }
 
-    /** Creates the exception, with the delay that the coordinator has requested, or zero. */
+    /**
+     * Creates the exception.
+     *
+     * @param message which coordinator was contacted, and what happened
+     * @param retryAfter the delay that the coordinator requested, or zero if it requested none
+     * @param cause the underlying failure, or null
+     */
     NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause) {
         this(message, retryAfter, cause, Kind.FAILED);
     }
 
     private NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause, Kind kind) {
-        super(message, unmistakable(cause));
+        super(message, hideDisconnect(cause));
         this.retryAfter = retryAfter;
         this.kind = kind;
     }
 
     /**
-     * Spring would take the coordinator's closed connection for that of the application's own client, and respond with
-     * status 200. It examines the causes and the innermost message, but no suppressed exception.
+     * Replaces a cause that Spring MVC would take for a disconnect of the application's own client, after which it
+     * responds with status 200. The original becomes a suppressed exception, which Spring does not examine.
      */
-    private static @Nullable Throwable unmistakable(@Nullable Throwable cause) {
+    private static @Nullable Throwable hideDisconnect(@Nullable Throwable cause) {
         if (cause == null || !DisconnectedClientHelper.isClientDisconnectedException(cause)) {
             return cause;
         }

@@ -59,7 +59,7 @@ final class NodeDiscovery {
         }
         if (!views.isEmpty()) {
             // The lists are merged, because a node that is joining or cut off may report an outdated one.
-            coordinators.updatePublished(
+            coordinators.updateDiscovered(
                     views.stream().flatMap(view -> view.nodes().stream()).toList());
         }
         if (configuredResponds || views.isEmpty()) {

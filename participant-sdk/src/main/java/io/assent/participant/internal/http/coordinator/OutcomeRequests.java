@@ -47,7 +47,11 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeRequests.class);
 
-    /** Commits the transaction, and offers the inline commit of a local branch unless that is null. */
+    /**
+     * Commits the transaction.
+     *
+     * @param inline a branch of this service that may receive its COMMIT inside the response, or null
+     */
     TransactionView commit(
             TransactionId transaction, List<Member> branches, @Nullable InlineCommit inline, Deadline until) {
         List<@Nullable CommitBranch> commitBranches = commitBranches(branches);
@@ -61,13 +65,17 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
                 throw translateRejectedCommit(transaction, e);
             }
         });
-        if ("COMMITTING".equals(committed.state()) || "PRE_COMMITTING".equals(committed.state())) {
+        if (awaitsAcknowledgements(committed)) {
             warnOfWaitingBranches(committed, inline != null && inline.isAcknowledged() ? inline.participant() : null);
         }
         return committed;
     }
 
-    /** Returns the exception that states the outcome, if the rejection reveals that. */
+    private static boolean awaitsAcknowledgements(TransactionView committed) {
+        return "COMMITTING".equals(committed.state()) || "PRE_COMMITTING".equals(committed.state());
+    }
+
+    /** Returns an exception that says whether the transaction has aborted or expired, or else the rejection itself. */
     private RuntimeException translateRejectedCommit(TransactionId transaction, CoordinatorRefusedException rejection) {
         ProblemType type = rejection.type().orElse(null);
         if (type == ProblemType.TRANSACTION_ABORTED) {
@@ -104,7 +112,12 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
                 rejection);
     }
 
-    /** Leaves out a branch that has committed inline, whose acknowledgement is only delayed. */
+    /**
+     * Warns about each branch that has not acknowledged its commit.
+     *
+     * @param committedInline a participant that needs no warning, because this service has committed its branch and
+     *     only delays the acknowledgement, or null
+     */
     private static void warnOfWaitingBranches(TransactionView committed, @Nullable String committedInline) {
         for (BranchView branch : committed.branches()) {
             if (!"COMMITTED".equals(branch.state()) && !branch.participant().equals(committedInline)) {
@@ -160,7 +173,7 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
             try {
                 return requireDecided(batches.send(
                                 node, new BatchRequest.Item(transaction.toString(), null, null, null, request)))
-                        .as(Outcome.ABORTED);
+                        .withBody(Outcome.ABORTED);
             } catch (CoordinatorRefusedException e) {
                 ProblemType type = e.type().orElse(null);
                 if (type == ProblemType.ALREADY_COMMITTED) {

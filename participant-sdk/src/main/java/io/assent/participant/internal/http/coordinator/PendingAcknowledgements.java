@@ -11,8 +11,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acknowledgements of inline commits that wait for the next batch to one coordinator. Losing one is harmless, because
- * the leader then sends COMMIT. This class is thread-safe.
+ * Queues the acknowledgements of branches that have committed {@linkplain LocalParticipants inline}, so that they can
+ * travel with the next batch of requests to one coordinator. The owner runs a timer that sends them if no batch leaves
+ * in time. Losing one is harmless, because the leader then sends COMMIT. This class is thread-safe.
  */
 final class PendingAcknowledgements {
 
@@ -24,7 +25,7 @@ final class PendingAcknowledgements {
     private final LongSupplier nanos;
     private final Deque<Acknowledgement> waiting = new ArrayDeque<>();
     private long oldestSince;
-    private boolean watched;
+    private boolean timerRuns;
 
     PendingAcknowledgements(LongSupplier nanos) {
         this.nanos = nanos;
@@ -38,15 +39,17 @@ final class PendingAcknowledgements {
         if (waiting.size() < CAPACITY) {
             waiting.add(acknowledgement);
         }
-        boolean first = !watched;
-        watched = true;
-        return first;
+        boolean needsTimer = !timerRuns;
+        timerRuns = true;
+        return needsTimer;
     }
 
-    /** Returns how much longer the oldest acknowledgement may wait, or null if there is none and the timer must stop. */
+    /**
+     * Returns how much longer the oldest acknowledgement may wait, or null if there is none and the timer must stop.
+     */
     synchronized @Nullable Duration timeLeft() {
-        watched = !waiting.isEmpty();
-        return watched ? MAX_DELAY.minusNanos(nanos.getAsLong() - oldestSince) : null;
+        timerRuns = !waiting.isEmpty();
+        return timerRuns ? MAX_DELAY.minusNanos(nanos.getAsLong() - oldestSince) : null;
     }
 
     /** Removes and returns the acknowledgements for one batch. */

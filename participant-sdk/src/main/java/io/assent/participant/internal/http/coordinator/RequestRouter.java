@@ -27,7 +27,11 @@ final class RequestRouter {
     private final Runnable onUnreachable;
     private volatile boolean acceptsVotes = true;
 
-    /** Creates a router that runs {@code onUnreachable} whenever it fails to connect to a node. */
+    /**
+     * Creates a router.
+     *
+     * @param onUnreachable runs whenever a request, other than a saga's, fails to connect to a node
+     */
     RequestRouter(CoordinatorDirectory coordinators, CoordinatorHttp http, Runnable onUnreachable) {
         this.coordinators = coordinators;
         this.http = http;
@@ -37,7 +41,7 @@ final class RequestRouter {
     /**
      * Tries the request at one node after another, and returns the body of the first response.
      *
-     * @param group the group whose leader is tried first, or one of the keys in {@link CoordinatorDirectory}
+     * @param group the group whose leader is tried first, or one of the constants in {@link CoordinatorDirectory}
      * @param request sends the request to one node. It must be safe to retry
      * @throws NoResponseException if no node responded within the limits
      */
@@ -48,7 +52,7 @@ final class RequestRouter {
                 response.leader().ifPresent(leader -> recordLeader(group, node, leader));
                 return response.body();
             } catch (NoResponseException e) {
-                if (e.isUnreachable() && group != SAGAS) {
+                if (e.isUnreachable()) {
                     onUnreachable.run();
                 }
                 throw e;
@@ -70,10 +74,17 @@ final class RequestRouter {
         }
     }
 
-    /** Like {@link #callOrThrowUnavailable}, for a saga. It affects neither the leases nor the known nodes. */
+    /**
+     * Like {@link #callOrThrowUnavailable}, for a saga. It neither runs {@code onUnreachable}, nor reads the list of
+     * nodes if a response names an unknown leader.
+     */
     <T> T callForSaga(Limits limits, Function<URI, Response<T>> request) {
         try {
-            return call(SAGAS, limits, request);
+            return CoordinatorRetry.call(coordinators, SAGAS, limits, node -> {
+                Response<T> response = request.apply(node);
+                response.leader().ifPresent(leader -> coordinators.recordLeader(SAGAS, leader));
+                return response.body();
+            });
         } catch (NoResponseException e) {
             throw unavailable("No coordinator of " + coordinators.configured() + " responded in time", e);
         }
@@ -90,11 +101,12 @@ final class RequestRouter {
 
     /** Records the leader that a response names. An unknown node is accepted only if the cluster lists it. */
     private void recordLeader(int group, URI responder, URI leader) {
-        if (group == SAGAS) {
-            coordinators.recordLeader(group, leader);
-        } else if (leader.equals(responder)) {
+        if (leader.equals(responder)) {
             coordinators.confirmLeader(group, leader);
-        } else if (!coordinators.recordLeader(group, leader) && coordinators.mayRefresh()) {
+            return;
+        }
+        boolean known = coordinators.recordLeader(group, leader);
+        if (!known && coordinators.tryBeginRefresh()) {
             try {
                 readCluster(responder);
                 coordinators.recordLeader(group, leader);
@@ -107,7 +119,7 @@ final class RequestRouter {
     /** Reads the cluster status from one node, and updates the known nodes. */
     Response<ClusterView> readCluster(URI coordinator) {
         Response<ClusterView> response = http.get(coordinator, ApiPaths.CLUSTER, ClusterView.class);
-        coordinators.updatePublished(response.body().nodes());
+        coordinators.updateDiscovered(response.body().nodes());
         onClusterView(response.body());
         return response;
     }
@@ -118,7 +130,7 @@ final class RequestRouter {
         acceptsVotes = !"ignore".equals(cluster.handedOverVotes());
     }
 
-    /** Returns whether the coordinators accept early votes, as last reported. Initially true. */
+    /** Returns whether the coordinators accept votes inside a commit request, as last reported. Initially true. */
     boolean acceptsVotes() {
         return acceptsVotes;
     }

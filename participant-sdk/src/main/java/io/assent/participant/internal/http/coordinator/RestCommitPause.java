@@ -23,7 +23,10 @@ import org.springframework.http.HttpStatus;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Pauses commits through the REST API. It tries each node once, and a failure does not affect the service's health. */
+/**
+ * Pauses commits through the REST API: it begins a pause, runs the application's reads, and ends the pause. It tries
+ * each node once, and a failure does not affect the service's health.
+ */
 record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) implements CommitPause {
 
     @Override
@@ -53,9 +56,10 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
         return result;
     }
 
+    /** Begins the pause, and returns its URL. */
     private URI begin(PauseRequest request) {
         List<String> errors = new ArrayList<>();
-        for (URI node : coordinators.inOrder(0)) {
+        for (URI node : coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP)) {
             try {
                 PauseView pause = http.send(
                                 HttpMethod.POST, URI.create(node + ApiPaths.PAUSES), request, PauseView.class)
@@ -75,7 +79,12 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
                         + " or upgrade it if it responds with 404. Errors: " + errors);
     }
 
-    /** Ends the pause. Only status 204 proves that it has lasted (rule C5). */
+    /**
+     * Ends the pause. Only status 204 proves that it has lasted until now (rule C5). Otherwise commits may have resumed
+     * during the reads, which could then have seen half of a transaction.
+     *
+     * @throws CommitPauseException without that proof
+     */
     private void end(URI pause, String advice, @Nullable Throwable failureOfReads) {
         String error;
         try {

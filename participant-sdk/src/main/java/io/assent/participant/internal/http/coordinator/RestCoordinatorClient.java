@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 
 /**
- * A {@link CoordinatorClient} that uses the coordinators' REST API. An operation states its request to one node, and
- * {@link RequestRouter} chooses the nodes and retries. Commits and aborts are in {@link OutcomeRequests}. The package
- * comment gives an overview. This class is thread-safe.
+ * A {@link CoordinatorClient} that uses the coordinators' REST API. Most operations give {@link RequestRouter} a
+ * function that sends their request to one node, and the router chooses the nodes and retries. Commits and aborts are
+ * in {@link OutcomeRequests}. The package comment gives an overview. This class is thread-safe.
  */
 public final class RestCoordinatorClient implements CoordinatorClient {
 
@@ -61,7 +61,15 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private volatile LocalParticipants localParticipants = new LocalParticipants();
     private volatile boolean leasesIds = true;
 
-    /** Uses a fixed secret. The request timeout must exceed the 5 s for which a commit request may be held. */
+    /**
+     * Creates a client with a fixed secret.
+     *
+     * @param coordinators the base URLs of the coordinators, at least one
+     * @param secret the cluster's secret, or null if it has none
+     * @param connectTimeout the timeout for establishing a connection
+     * @param requestTimeout the timeout for receiving the response headers. It must exceed the 5 s for which a
+     *     coordinator may hold a commit request
+     */
     public RestCoordinatorClient(
             List<URI> coordinators, @Nullable String secret, Duration connectTimeout, Duration requestTimeout) {
         this(ClientSecurity.of(secret), coordinators, connectTimeout, requestTimeout);
@@ -158,7 +166,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                     try {
                         return http.begin(URI.create(node + ApiPaths.TRANSACTIONS), request, key);
                     } catch (NoResponseException e) {
-                        if (!e.isUnreachable() && !e.isOverloaded()) {
+                        boolean mayHaveBeenExecuted = !e.isUnreachable() && !e.isOverloaded();
+                        if (mayHaveBeenExecuted) {
                             responseLost.set(true);
                         }
                         throw e;
@@ -169,8 +178,9 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     /**
-     * Aborts a transaction that was probably begun by the request whose response was lost, so that nobody would end it.
-     * If another caller with the same key has begun it, the abort is safe too.
+     * Aborts the open transaction that a retry has found under its idempotency key. The attempt whose response was lost
+     * has probably begun it, and nobody would end it. If another caller with the same key has begun it, the abort is
+     * safe too.
      */
     private KeyedBegin abortOrphan(KeyedBegin begun, Deadline until) {
         TransactionId orphan = TransactionId.parse(begun.transaction().id());
@@ -226,7 +236,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     /** Tries each node once, because the next report replaces this one. A failure does not affect {@link #contact}. */
     private <T> T sendReport(String path, Object report, Class<T> responseType, Deadline until) {
         NoResponseException last = null;
-        for (URI node : coordinators.inOrder(0)) {
+        for (URI node : coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP)) {
             try {
                 return shortTimeoutHttp
                         .send(HttpMethod.POST, URI.create(node + path), report, responseType)
@@ -310,7 +320,10 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 });
     }
 
-    /** Returns whether the coordinators accept early votes, as last reported by {@link #cluster}. Initially true. */
+    /**
+     * Returns whether the coordinators accept early votes, which branches give in their responses and the commit
+     * request hands over. It is true until the cluster's status says otherwise.
+     */
     public boolean acceptsVotes() {
         return router.acceptsVotes();
     }

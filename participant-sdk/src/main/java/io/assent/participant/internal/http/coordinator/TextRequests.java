@@ -8,12 +8,12 @@ import java.time.Duration;
 import java.util.Map;
 import org.springframework.http.HttpMethod;
 
-/**
- * Sends requests without a body to whichever coordinator responds, and returns the responses as text.
- *
- * @param timeout how long a request is retried
- */
-public record TextRequests(RequestRouter router, CoordinatorHttp http, Duration timeout) {
+/** Sends requests without a body to whichever coordinator responds, and returns the responses as text. */
+public final class TextRequests {
+
+    private final RequestRouter router;
+    private final CoordinatorHttp http;
+    private final Duration timeout;
 
     /**
      * A request that is safe to retry.
@@ -25,6 +25,17 @@ public record TextRequests(RequestRouter router, CoordinatorHttp http, Duration 
 
     /** A response that a retry would not change. The body of a problem response is reduced to its detail. */
     public record Reply(int status, String body, boolean isProblem) {}
+
+    TextRequests(RequestRouter router, CoordinatorHttp http, Duration timeout) {
+        this.router = router;
+        this.http = http;
+        this.timeout = timeout;
+    }
+
+    /** Returns how long a request is retried. */
+    public Duration timeout() {
+        return timeout;
+    }
 
     /**
      * Sends the request until a coordinator serves or rejects it.
