@@ -16,7 +16,11 @@ public final class CallablePropagation implements CallableProcessingInterceptor 
     private final Supplier<Runnable> bind;
     private Runnable unbind = () -> {};
 
-    /** Takes an action that binds the request's context to the current thread and returns its reversal. */
+    /**
+     * Creates the interceptor of one request.
+     *
+     * @param bind binds the context to the current thread, and returns the action that unbinds it
+     */
     public CallablePropagation(Supplier<Runnable> bind) {
         this.bind = bind;
     }

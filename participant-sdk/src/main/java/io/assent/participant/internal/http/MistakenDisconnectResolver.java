@@ -22,12 +22,14 @@ import org.springframework.web.util.DisconnectedClientHelper;
  * Keeps Spring MVC from discarding the failure of a transaction or saga.
  *
  * <p>Spring assumes that the client has disconnected if an exception has a cause such as {@code EOFException}, or a
- * message such as "Broken pipe". It then logs nothing and leaves the response as it is, which means status 200. A broken
- * connection to a coordinator, a database or another service produces the same exceptions.
+ * message such as "Broken pipe". It then logs nothing and leaves the response as it is, which means status 200. A
+ * broken connection to a coordinator, a database or another service produces the same exceptions.
  *
  * <p>This resolver offers such an exception to the resolvers after it, and so to the application's exception handlers.
  * If none of them produces a response, it throws the exception, which the servlet container logs and reports like any
  * other. Exceptions outside transactions and sagas are left to Spring.
+ *
+ * @param beans the bean factory that has the other resolvers
  */
 public record MistakenDisconnectResolver(ListableBeanFactory beans) implements HandlerExceptionResolver, Ordered {
 
@@ -40,9 +42,7 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
     @Override
     public @Nullable ModelAndView resolveException(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
-        if (!DisconnectedClientHelper.isClientDisconnectedException(failure)
-                || !(isInTransactionOrSaga(request) || MistakenDisconnects.includes(failure))
-                || hasFailedToWrite(response, failure)) {
+        if (!isMistakenForDisconnect(request, response, failure)) {
             return null;
         }
         // A response that has begun cannot report the failure. The container then closes the connection.
@@ -56,18 +56,31 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
         throw failure instanceof RuntimeException unchecked ? unchecked : new UndeclaredThrowableException(failure);
     }
 
+    private static boolean isMistakenForDisconnect(
+            HttpServletRequest request, HttpServletResponse response, Exception failure) {
+        return DisconnectedClientHelper.isClientDisconnectedException(failure)
+                && (isInTransactionOrSaga(request) || MistakenDisconnects.includes(failure))
+                && !hasClientReallyDisconnected(response, failure);
+    }
+
     private static boolean isInTransactionOrSaga(HttpServletRequest request) {
         return request.getHeader(Headers.TRANSACTION) != null || request.getHeader(LraHeaders.CONTEXT) != null;
     }
 
-    /** If this response has not begun, the write was to another client, such as a subscriber of server-sent events. */
-    private static boolean hasFailedToWrite(HttpServletResponse response, Throwable failure) {
+    /**
+     * Returns whether a write to this response has failed. If the response has not begun, a failed write was to another
+     * client, such as a subscriber of server-sent events.
+     */
+    private static boolean hasClientReallyDisconnected(HttpServletResponse response, Throwable failure) {
         return response.isCommitted()
                 && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                         .anyMatch(AsyncRequestNotUsableException.class::isInstance);
     }
 
-    /** Returns the result of the first later resolver that produces a response, or null if none does. */
+    /**
+     * Returns the result of the first later resolver that produces a response, or null if none does. An empty view with
+     * an unchanged response does not count, because that is how Spring discards the exception.
+     */
     private @Nullable ModelAndView delegate(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
         int status = response.getStatus();

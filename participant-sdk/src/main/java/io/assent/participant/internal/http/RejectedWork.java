@@ -15,15 +15,17 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
 
 /**
- * Records in a request that the SDK has rejected some of its work.
+ * Records in the attributes of a request that the SDK has rejected some of its work with an exception, such as a write
+ * outside a branch. The SDK's filters read the attributes when they check the response.
  *
- * <p>Code that catches a rejection, such as an access log, has decided to continue without that work. A rejection that
- * <em>escapes</em> from the handler has ended the request's work, so no successful response may stand for it.
+ * <p>A rejection is <em>raised</em> when the SDK throws it. Code that catches it, such as an access log, has decided to
+ * continue without that work. A rejection has <em>escaped</em> if the handler method has ended with it. The request's
+ * work is then incomplete, so the response must not report success, even if an exception handler says so.
  */
 public final class RejectedWork {
 
     private static final String RAISED = RejectedWork.class.getName() + ".raised";
-    private static final String FAILED = RejectedWork.class.getName() + ".failed";
+    private static final String HANDLER_FAILURE = RejectedWork.class.getName() + ".failed";
     private static final String ESCAPED = RejectedWork.class.getName() + ".escaped";
 
     /** Ends the search in a circular chain of causes. */
@@ -46,12 +48,12 @@ public final class RejectedWork {
         return Optional.ofNullable((String) request.getAttribute(ESCAPED));
     }
 
-    /** Returns the exception that has escaped from the handler, or null. */
+    /** Returns the exception with which the handler has ended, whether it is a rejection or not, or null. */
     public static @Nullable Throwable handlerFailure(ServletRequest request) {
-        return (Throwable) request.getAttribute(FAILED);
+        return (Throwable) request.getAttribute(HANDLER_FAILURE);
     }
 
-    /** Sees the exceptions of Spring MVC's handlers before the application's exception handlers do. */
+    /** Records the exception of a handler before the application's exception handlers see it. It resolves nothing. */
     public static final class Observer implements HandlerExceptionResolver, Ordered {
 
         @Override
@@ -62,7 +64,7 @@ public final class RejectedWork {
         @Override
         public @Nullable ModelAndView resolveException(
                 HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
-            request.setAttribute(FAILED, failure);
+            request.setAttribute(HANDLER_FAILURE, failure);
             // If the response has been sent, the handler has succeeded, and only an interceptor has failed.
             if (!response.isCommitted()) {
                 Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)

@@ -19,8 +19,9 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.CannotCreateTransactionException;
 
 /**
- * Keeps initiators from taking all of Tomcat's request threads. They wait for other services and for the coordinators,
- * whose requests to this service need a thread too.
+ * Keeps the methods that begin distributed transactions, the <i>initiators</i>, from taking all of Tomcat's request
+ * threads. An initiator waits for other services and for the coordinators, whose requests to this service need a thread
+ * too. If initiators held every thread, they would wait until their timeouts.
  *
  * <p>Initiators may use three quarters of the pool. A further one waits before its transaction begins, and the pool
  * grows by one thread meanwhile, so the number of threads that do work stays as configured.
@@ -30,37 +31,55 @@ public final class TomcatThreads {
     private static final int MAX_WAITING = 2_000;
 
     private final ThreadPoolExecutor pool;
-    private final int coreSize;
-    private final int maxSize;
+    private final int configuredCoreSize;
+    private final int configuredMaxSize;
     private final Semaphore permits;
+
+    /** The threads that have a permit. A further transaction on such a thread needs no second one. */
     private final Set<Thread> initiating = ConcurrentHashMap.newKeySet();
+
     private int waiting;
 
     private TomcatThreads(ThreadPoolExecutor pool) {
         this.pool = pool;
-        this.coreSize = pool.getCorePoolSize();
-        this.maxSize = pool.getMaximumPoolSize();
-        this.permits = new Semaphore(Math.max(1, maxSize * 3 / 4), true);
+        this.configuredCoreSize = pool.getCorePoolSize();
+        this.configuredMaxSize = pool.getMaximumPoolSize();
+        this.permits = new Semaphore(Math.max(1, configuredMaxSize * 3 / 4), true);
     }
 
-    /** Returns the admission of initiators. It has no effect on virtual threads or in another server. */
+    /**
+     * Returns the function that an initiator calls before its transaction begins. It waits for a permit for up to the
+     * given time, and returns the scope that releases the permit. It has no effect on virtual threads or in another
+     * server.
+     */
     public static Function<Duration, LocalBranches.Scope> admissionFor(ApplicationContext application) {
         AtomicReference<@Nullable TomcatThreads> current = new AtomicReference<>();
         return timeout -> {
-            if (Thread.currentThread() instanceof TaskThread
-                    && application instanceof WebServerApplicationContext web
-                    && web.getWebServer() instanceof TomcatWebServer server) {
-                Connector[] connectors = server.getTomcat().getService().findConnectors();
-                if (connectors.length > 0
-                        && connectors[0].getProtocolHandler().getExecutor() instanceof ThreadPoolExecutor pool) {
-                    // A restarted server has a new pool.
-                    return Objects.requireNonNull(current.updateAndGet(
-                                    known -> known != null && known.pool == pool ? known : new TomcatThreads(pool)))
-                            .admit(timeout);
-                }
+            ThreadPoolExecutor pool = requestPool(application);
+            if (pool == null) {
+                return () -> {};
             }
-            return () -> {};
+            // A restarted server has a new pool.
+            TomcatThreads threads = current.updateAndGet(
+                    known -> known != null && known.pool == pool ? known : new TomcatThreads(pool));
+            return Objects.requireNonNull(threads).admit(timeout);
         };
+    }
+
+    /**
+     * Returns Tomcat's pool of request threads, or null if it has none or the current thread is not one of Tomcat's.
+     */
+    private static @Nullable ThreadPoolExecutor requestPool(ApplicationContext application) {
+        if (Thread.currentThread() instanceof TaskThread
+                && application instanceof WebServerApplicationContext web
+                && web.getWebServer() instanceof TomcatWebServer server) {
+            Connector[] connectors = server.getTomcat().getService().findConnectors();
+            if (connectors.length > 0
+                    && connectors[0].getProtocolHandler().getExecutor() instanceof ThreadPoolExecutor pool) {
+                return pool;
+            }
+        }
+        return null;
     }
 
     private LocalBranches.Scope admit(Duration timeout) {
@@ -69,6 +88,7 @@ public final class TomcatThreads {
             return () -> {};
         }
         try {
+            // Unlike tryAcquire(), a timeout of zero does not overtake the threads that are waiting.
             if (!permits.tryAcquire(0, TimeUnit.SECONDS) && !awaitPermit(timeout)) {
                 throw new CannotCreateTransactionException(
                         "Too many requests are in distributed transactions, so this one was"
@@ -97,20 +117,23 @@ public final class TomcatThreads {
         }
     }
 
-    /** Only a larger core size starts a thread for a request that is already queued. */
+    /**
+     * Adds a thread in place of one that is about to wait, or returns false if too many wait. It also raises the core
+     * size, because only that starts a thread for a request that is already queued.
+     */
     private synchronized boolean grow() {
         if (waiting == MAX_WAITING) {
             return false;
         }
         waiting++;
-        pool.setMaximumPoolSize(maxSize + waiting);
-        pool.setCorePoolSize(maxSize + waiting);
+        pool.setMaximumPoolSize(configuredMaxSize + waiting);
+        pool.setCorePoolSize(configuredMaxSize + waiting);
         return true;
     }
 
     private synchronized void shrink() {
         waiting--;
-        pool.setCorePoolSize(waiting == 0 ? coreSize : maxSize + waiting);
-        pool.setMaximumPoolSize(maxSize + waiting);
+        pool.setCorePoolSize(waiting == 0 ? configuredCoreSize : configuredMaxSize + waiting);
+        pool.setMaximumPoolSize(configuredMaxSize + waiting);
     }
 }

@@ -29,8 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies the signatures of coordinators. The public keys come from the configured coordinators and are fetched again
- * when a signature names an unknown key, because a coordinator generates a new one at each start. Thread-safe.
+ * Verifies for {@link EndpointAccess} that a coordinator has signed a request to this participant.
+ *
+ * <p>A <i>bound</i> signature covers the URL of the endpoint, and is valid only there. An <i>unbound</i> one covers
+ * only the participant's ID, so any client that names an endpoint of its own can obtain one. It is therefore accepted
+ * only from an old coordinator that sends no bound signatures.
+ *
+ * <p>The public keys come from the configured coordinators. They are fetched again when a signature names an unknown
+ * key, because a coordinator generates a new one at each start. This class is thread-safe.
  */
 public final class CoordinatorKeys {
 
@@ -47,14 +53,20 @@ public final class CoordinatorKeys {
 
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorKeys.class);
 
-    private final String participant;
-    /** The URLs under which coordinators reach this instance. */
-    private final Supplier<List<String>> endpoints;
+    private enum Form {
+        BOUND,
+        UNBOUND
+    }
 
+    private final String participant;
+    private final Supplier<List<String>> endpoints;
     private final CoordinatorClient coordinators;
     private final InstantSource clock;
     private final Duration fetchInterval;
+
+    /** The bound signatures that were found valid, each with its last second of validity since the epoch. */
     private final Map<String, Long> verifiedBound = new ConcurrentHashMap<>();
+
     private final Map<String, Long> verifiedUnbound = new ConcurrentHashMap<>();
     private final ReentrantLock fetchLock = new ReentrantLock();
     private volatile Map<String, Key> keys = Map.of();
@@ -64,12 +76,18 @@ public final class CoordinatorKeys {
     /**
      * A coordinator's key.
      *
-     * @param binds whether its owner sends bound signatures. An older node omits this when it relays the key, so a
-     *     valid bound signature also sets it.
+     * @param ownerSendsBound whether its coordinator is known to send bound signatures. The list of keys says so,
+     *     unless an older node has relayed the key, so a valid bound signature also sets it.
      */
-    private record Key(PublicKey value, AtomicBoolean binds) {}
+    private record Key(PublicKey value, AtomicBoolean ownerSendsBound) {}
 
-    /** Creates a verifier that requests the keys at most once in the given interval. */
+    /**
+     * Creates a verifier.
+     *
+     * @param participant the ID of this participant
+     * @param endpoints supplies the URLs under which coordinators reach this instance
+     * @param fetchInterval the minimum time between two requests for the keys
+     */
     public CoordinatorKeys(
             String participant,
             Supplier<List<String>> endpoints,
@@ -94,13 +112,14 @@ public final class CoordinatorKeys {
      * @param unbound the header with the unbound signatures, or {@code null}. It is used only without the other.
      */
     boolean verify(@Nullable String bound, @Nullable String unbound) {
-        String header = bound == null ? unbound : bound;
+        Form form = bound == null ? Form.UNBOUND : Form.BOUND;
+        String header = form == Form.BOUND ? bound : unbound;
         List<String> signatures = header == null
                 ? List.of()
                 : Stream.of(header.split(" ")).limit(MAX_SIGNATURES).toList();
         String cause = "it has no " + Headers.ENDPOINT_SIGNATURE + " header";
         for (String signature : signatures) {
-            String failure = checkSignature(signature, bound != null, this::key);
+            String failure = whyInvalid(signature, form, this::fetchIfUnknown);
             if (failure == null) {
                 return true;
             }
@@ -114,25 +133,28 @@ public final class CoordinatorKeys {
 
     /**
      * Returns whether the header has a valid bound signature by a known key. This is for an endpoint that requires no
-     * signature, so it logs no rejection, and fetches an unknown key in the background for the coordinator's next attempt.
+     * signature, so it logs no rejection, and fetches an unknown key in the background for the coordinator's next
+     * attempt.
      */
     boolean isSigned(String bound) {
         return Stream.of(bound.split(" "))
                 .limit(MAX_SIGNATURES)
-                .anyMatch(signature -> checkSignature(signature, true, this::knownKey) == null);
+                .anyMatch(signature -> whyInvalid(signature, Form.BOUND, this::fetchLaterIfUnknown) == null);
     }
 
-    private @Nullable Key knownKey(String id) {
+    /** Returns the key if it is known, and never waits. */
+    private @Nullable Key fetchLaterIfUnknown(String id) {
         Key known = keys.get(id);
         if (known == null && nextFetch.isOver() && !fetchLock.isLocked()) {
-            BackgroundThreads.start("assent-keys", () -> key(id));
+            BackgroundThreads.start("assent-keys", () -> fetchIfUnknown(id));
         }
         return known;
     }
 
-    private @Nullable String checkSignature(String text, boolean bound, Function<String, @Nullable Key> keyById) {
+    /** Returns the cause for the log if the signature is invalid, or null if it is valid. */
+    private @Nullable String whyInvalid(String text, Form form, Function<String, @Nullable Key> keyById) {
         long now = clock.instant().getEpochSecond();
-        if (bound && verifiedBound.getOrDefault(text, -1L) >= now) {
+        if (form == Form.BOUND && verifiedBound.getOrDefault(text, -1L) >= now) {
             return null;
         }
         CoordinatorSignature signature = CoordinatorSignature.parse(text).orElse(null);
@@ -147,29 +169,33 @@ public final class CoordinatorKeys {
         if (key == null) {
             return "no coordinator in assent.coordinators has the key " + signature.keyId();
         }
-        String failure = bound ? checkBound(signature, key) : checkUnbound(signature, key);
+        String failure = form == Form.BOUND ? whyInvalidAsBound(signature, key) : whyInvalidAsUnbound(signature, key);
         if (failure == null) {
-            Map<String, Long> verified = bound ? verifiedBound : verifiedUnbound;
-            if (verified.size() >= MAX_CACHED_SIGNATURES) {
-                verified.clear();
-            }
-            verified.put(text, signature.until());
+            rememberValid(text, form, signature.until());
         }
         return failure;
     }
 
-    private @Nullable String checkBound(CoordinatorSignature signature, Key key) {
+    private void rememberValid(String text, Form form, long until) {
+        Map<String, Long> verified = form == Form.BOUND ? verifiedBound : verifiedUnbound;
+        if (verified.size() >= MAX_CACHED_SIGNATURES) {
+            verified.clear();
+        }
+        verified.put(text, until);
+    }
+
+    private @Nullable String whyInvalidAsBound(CoordinatorSignature signature, Key key) {
         List<String> own = endpoints();
         if (own.stream().noneMatch(endpoint -> signature.isValid(key.value(), participant, endpoint))) {
             return "its signature is not for " + participant + " at " + String.join(" or ", own) + ". If coordinators"
                     + " also reach this instance under another URL, add that to assent.participant.aliases";
         }
-        key.binds().set(true);
+        key.ownerSendsBound().set(true);
         return null;
     }
 
-    private @Nullable String checkUnbound(CoordinatorSignature signature, Key key) {
-        if (key.binds().get()) {
+    private @Nullable String whyInvalidAsUnbound(CoordinatorSignature signature, Key key) {
+        if (key.ownerSendsBound().get()) {
             return "it lacks the " + Headers.ENDPOINT_SIGNATURE + " header that its signer sends. Either a proxy"
                     + " removed the header, or the signature was taken from a request to another endpoint";
         }
@@ -178,7 +204,8 @@ public final class CoordinatorKeys {
                 : "its signature is not for " + participant;
     }
 
-    private @Nullable Key key(String id) {
+    /** Returns the key, or null if it is still unknown after a fetch, or if no fetch is due. */
+    private @Nullable Key fetchIfUnknown(String id) {
         Key known = keys.get(id);
         if (known != null) {
             return known;
@@ -201,7 +228,7 @@ public final class CoordinatorKeys {
             for (KeysView.Key view :
                     coordinators.keys(Deadline.in(FETCH_TIMEOUT)).keys()) {
                 Key key = keys.getOrDefault(view.id(), new Key(decode(view), new AtomicBoolean()));
-                key.binds().compareAndSet(false, Boolean.TRUE.equals(view.bindsEndpoint()));
+                key.ownerSendsBound().compareAndSet(false, Boolean.TRUE.equals(view.bindsEndpoint()));
                 fetched.put(view.id(), key);
             }
             keys = Map.copyOf(fetched);

@@ -8,12 +8,20 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
 /**
- * Authenticates the sender of a request to the participant's endpoint.
+ * Authenticates the sender of a request to the endpoints at which this service receives the coordinators' messages,
+ * such as PREPARE or a saga's callbacks. The settings determine how a coordinator is recognized:
+ *
+ * <ul>
+ *   <li>If a signature is required, only by its signature.
+ *   <li>Otherwise, if there is a secret, by that secret or by its signature.
+ *   <li>With neither, the endpoint is open, and every sender but a browser counts as a coordinator.
+ * </ul>
  *
  * @param secret the value of {@code assent.security.secret}, or {@code null}
- * @param signatureRequired whether only a signature identifies a coordinator. Otherwise the secret does too.
- * @param peerSecret authenticates the inquiries of other members of a transaction, or {@code null} without a secret
- * @param peers whether other members of a transaction may send inquiries
+ * @param keys verifies the signatures of coordinators
+ * @param peerSecret authenticates peers, or {@code null} without a secret
+ * @param peers whether the endpoint accepts peers, which are the other members of a THREE_PHASE transaction when they
+ *     ask for its outcome
  */
 public record EndpointAccess(
         @Nullable RotatingSecret secret,
@@ -37,8 +45,8 @@ public record EndpointAccess(
     }
 
     /**
-     * Returns whether the request has a valid secret or signature. An endpoint that requires neither also accepts other
-     * requests, for which the application's filters may be its only protection.
+     * Returns whether the request has a valid secret or signature, even if the endpoint is open. A request without them
+     * must still pass the application's own filters, which may be the only protection of an open endpoint.
      */
     public boolean hasCredentials(HttpServletRequest request) {
         if (secret != null || signatureRequired) {
@@ -50,18 +58,35 @@ public record EndpointAccess(
 
     /** Returns whether a coordinator has sent the request. */
     public boolean isCoordinator(HttpServletRequest request) {
-        String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
         if (signatureRequired) {
-            boolean fromPeer = bound == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
-            return !fromPeer && keys.verify(bound, request.getHeader(Headers.COORDINATOR_SIGNATURE));
+            return hasCoordinatorSignature(request);
         }
-        if (secret == null) {
-            // Only browsers send Origin. A web page could otherwise reach an endpoint on the loopback interface.
-            return request.getHeader(HttpHeaders.ORIGIN) == null;
-        }
-        // A coordinator withholds its secret if clients with limited roles could obtain it. A wrong one is an error.
+        return secret == null ? !isFromBrowser(request) : hasSecretOrBoundSignature(request, secret);
+    }
+
+    /** Does not verify the request of a peer, because that would log a rejection. */
+    private boolean hasCoordinatorSignature(HttpServletRequest request) {
+        String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
+        boolean fromPeer = bound == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
+        return !fromPeer && keys.verify(bound, request.getHeader(Headers.COORDINATOR_SIGNATURE));
+    }
+
+    /** Only browsers send Origin. A web page could otherwise reach an open endpoint on the loopback interface. */
+    private static boolean isFromBrowser(HttpServletRequest request) {
+        return request.getHeader(HttpHeaders.ORIGIN) != null;
+    }
+
+    /**
+     * A coordinator sends only its signature if clients with limited roles could obtain its secret. A signature does
+     * not make up for a wrong secret.
+     */
+    private boolean hasSecretOrBoundSignature(HttpServletRequest request, RotatingSecret expected) {
         BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
-        return offered == null ? bound != null && keys.verify(bound, null) : secret.accepts(offered);
+        if (offered != null) {
+            return expected.accepts(offered);
+        }
+        String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
+        return bound != null && keys.verify(bound, null);
     }
 
     /** Describes the credentials that a rejected request lacked. */
