@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 
 /**
- * Runs the {@code fallbackMethod} of a {@link FutureCall} in its saga. Resilience4j calls that method past the proxy, on
- * the thread that fails the future, so this class binds the saga while the future fails.
+ * Runs the {@code fallbackMethod} of a {@link FutureCall} in its saga. Resilience4j calls that method past the proxy,
+ * on the thread that fails the future, so this class binds the saga while the future fails.
  */
 public final class FallbackPropagation {
 
@@ -24,7 +24,7 @@ public final class FallbackPropagation {
     }
 
     private static @Nullable Object decorate(MethodInvocation invocation) throws Throwable {
-        FutureCall call = ResilientMethods.advised();
+        FutureCall call = FutureAdvice.advised();
         @Nullable Object[] arguments = invocation.getArguments();
         if (call != null && arguments[1] instanceof CheckedSupplier<?> primary) {
             arguments[1] = (CheckedSupplier<@Nullable Object>) () -> {

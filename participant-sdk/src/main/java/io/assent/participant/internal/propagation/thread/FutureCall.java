@@ -10,17 +10,23 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call, in a saga or a transaction, of a method that returns a future. The call is a {@link Handoff}, to which its fallbacks belong.
- * Each attempt to run the method is a task within it, and is abandoned when a retry or a fallback replaces it. This
- * class is thread-safe.
+ * One call, in a saga or a transaction, of a method that returns a future and has {@code @Async} or an annotation of
+ * Resilience4j. {@link FutureAdvice} creates it, and {@link FallbackPropagation} reports its fallbacks.
+ *
+ * <p>The whole call, including any fallback, is one {@link Handoff}. Each attempt to run the method is a part of it. An
+ * attempt is abandoned when a retry or a fallback replaces its result, because the caller then never learns of its
+ * work. This class is thread-safe.
  */
 final class FutureCall {
 
     private final Handoff task;
     private @Nullable Attempt latest;
 
-    /** Whether the caller would not receive the result of an attempt that starts now, having waited in a queue. */
-    private boolean replaced;
+    /**
+     * Whether a result or a fallback has already been chosen. An attempt can still start afterwards, if it has waited
+     * in an executor's queue, and is then abandoned at once.
+     */
+    private boolean resultChosen;
 
     /** One run of the method, and the future that it has returned. */
     private static final class Attempt {
@@ -32,6 +38,7 @@ final class FutureCall {
             this.task = task;
         }
 
+        /** Returns whether this attempt's future has succeeded with that very object. */
         boolean hasProduced(@Nullable Object result) {
             Object future = returned instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : returned;
             return future instanceof Future<?> own && own.state() == Future.State.SUCCESS && own.resultNow() == result;
@@ -61,7 +68,7 @@ final class FutureCall {
             task.complete();
             return null;
         }
-        return observe(source);
+        return futureForCaller(source);
     }
 
     /** Runs the method itself. */
@@ -79,7 +86,7 @@ final class FutureCall {
     private synchronized Attempt nextAttempt() {
         abandonLatest();
         Attempt attempt = new Attempt(task.beginPart());
-        if (replaced) {
+        if (resultChosen) {
             attempt.task.abandon();
         }
         latest = attempt;
@@ -88,12 +95,12 @@ final class FutureCall {
 
     /** Notes that advice with a fallback is about to proceed, for the first time or in a retry. */
     synchronized void beforePrimary() {
-        replaced = false;
+        resultChosen = false;
     }
 
     /** Notes that a fallback is about to replace the method's result. */
     synchronized void beforeFallback() {
-        replaced = true;
+        resultChosen = true;
         abandonLatest();
     }
 
@@ -103,7 +110,8 @@ final class FutureCall {
         }
     }
 
-    private TaskFuture<@Nullable Object> observe(Object source) {
+    /** Returns a future that receives the outcome of the advice's future, and passes a cancellation back to it. */
+    private TaskFuture<@Nullable Object> futureForCaller(Object source) {
         TaskFuture<@Nullable Object> future = new TaskFuture<>(List.of(task));
         if (source instanceof CompletionStage<?> stage) {
             var unused = stage.whenComplete((result, failure) -> deliver(future, result, failure));
@@ -120,7 +128,7 @@ final class FutureCall {
         return future;
     }
 
-    /** A plain future has no callback. */
+    /** Blocks until a plain {@link Future} is done, because it offers no callback. */
     private void await(Future<?> source, TaskFuture<@Nullable Object> future) {
         try {
             deliver(future, source.get(), null);
@@ -138,12 +146,13 @@ final class FutureCall {
         } else {
             task.abandon();
         }
-        // The stages that this runs may belong to other sagas and transactions.
+        // This runs the dependent stages, which may belong to other sagas and transactions, so nothing stays bound.
         Handoff.NONE.run(() -> future.deliver(result, failure));
     }
 
+    /** Abandons the last attempt if advice has replaced its result with another. */
     private synchronized void onResult(@Nullable Object result) {
-        replaced = true;
+        resultChosen = true;
         if (latest != null && !latest.hasProduced(result)) {
             abandonLatest();
         }

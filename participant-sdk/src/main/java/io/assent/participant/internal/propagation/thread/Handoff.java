@@ -8,25 +8,42 @@ import io.assent.participant.saga.SagaContext;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What a task that a library runs, possibly on another thread, takes over from the thread that has started it. */
+/**
+ * The saga and the transaction of one task that a library runs for the application, possibly on another thread, as a
+ * circuit breaker does. The thread that starts the task begins the handoff, and the thread that runs it
+ * {@linkplain #bind binds} it.
+ *
+ * <p>The library can report a failure although the task's calls succeed, as after a timeout. The handoff is then
+ * {@linkplain #abandon abandoned}, so that the saga or the transaction does not keep work whose result the application
+ * has not seen.
+ *
+ * @param saga the task within the caller's saga, or null without a saga
+ * @param transaction the caller's transaction, or null if the task's calls belong to none
+ */
 record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction) {
 
     static final Handoff NONE = new Handoff(null, null);
 
     /**
-     * Begins a task for which the saga has to wait.
+     * Begins a task in the thread's saga and transaction. The saga expects it to be completed.
      *
      * @param name its name in messages, such as "the circuit breaker hotel"
-     * @param withTransaction whether its calls also belong to the thread's transaction
      */
-    static Handoff begin(String name, boolean withTransaction) {
-        SagaContext saga = SagaContext.current();
-        return new Handoff(
-                saga == null ? null : SagaTask.begin(saga, name),
-                withTransaction ? CarriedTransaction.capture(name) : null);
+    static Handoff begin(String name) {
+        return new Handoff(beginSagaTask(name), CarriedTransaction.capture(name));
     }
 
-    /** Begins a task that may never run. */
+    /** Like {@link #begin}, for a task whose calls stay outside the thread's transaction. */
+    static Handoff beginWithoutTransaction(String name) {
+        return new Handoff(beginSagaTask(name), null);
+    }
+
+    private static @Nullable SagaTask beginSagaTask(String name) {
+        SagaContext saga = SagaContext.current();
+        return saga == null ? null : SagaTask.begin(saga, name);
+    }
+
+    /** Like {@link #begin}, for a task that may never run, such as a fallback. It need not be completed. */
     static Handoff beginOptional(String name) {
         SagaContext saga = SagaContext.current();
         return new Handoff(saga == null ? null : SagaTask.beginOptional(saga, name), CarriedTransaction.capture(name));
@@ -36,7 +53,7 @@ record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction
         return saga == null && transaction == null;
     }
 
-    /** Begins an optional task within this one. */
+    /** Begins a task within this one that can be abandoned on its own, such as one attempt. */
     Handoff beginPart() {
         return new Handoff(
                 saga == null ? null : saga.beginPart(), transaction == null ? null : transaction.beginPart());

@@ -9,7 +9,10 @@ import org.springframework.aop.Advisor;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreaker;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 
-/** Runs the work of a Spring Cloud circuit breaker, which usually has a thread pool, in its caller's saga and transaction. */
+/**
+ * Runs the work of a Spring Cloud circuit breaker, which usually has a thread pool, in its caller's saga and
+ * transaction.
+ */
 public record PropagatingCircuitBreaker(CircuitBreaker delegate, String id) implements CircuitBreaker {
 
     /** Returns the advisor that decorates the circuit breakers of every factory. The factory keeps its executors. */
@@ -25,7 +28,7 @@ public record PropagatingCircuitBreaker(CircuitBreaker delegate, String id) impl
 
     @Override
     public <T> T run(Supplier<T> work, Function<@Nullable Throwable, T> fallback) {
-        Handoff task = Handoff.begin("the circuit breaker " + id, true);
+        Handoff task = Handoff.begin("the circuit breaker " + id);
         if (task.isEmpty()) {
             return delegate.run(work, fallback);
         }

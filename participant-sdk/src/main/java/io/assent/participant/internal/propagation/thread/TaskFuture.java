@@ -14,21 +14,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future of a {@link Handoff}, or one that depends on it. It abandons the tasks behind it when the application stops
- * waiting: by a timeout, a cancellation, or a result of its own, as {@code orTimeout} and {@code completeOnTimeout} set.
+ * The future that the application receives from a {@link FutureCall}, and each future that it derives from that one. It
+ * has two tasks:
  *
- * <p>A stage without an executor runs on whichever thread completes the future. It is a task of the saga that has added
- * it, which differs from the future's own saga if the application shares the future.
+ * <ul>
+ *   <li>It notices that the application stops waiting, and then {@linkplain Handoff#abandon abandons} the work whose
+ *       result is no longer awaited. That happens when {@code get} times out, and when someone else cancels or
+ *       completes the future, as {@code orTimeout} and {@code completeOnTimeout} do.
+ *   <li>It runs a stage such as {@code thenApply} in the saga and the transaction of the code that has added the stage.
+ *       Such a stage runs on whichever thread completes the future, and a shared future may belong to another saga.
+ * </ul>
  */
 final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> {
 
+    /** All work that the result of this future depends on. */
     private volatile List<Handoff> tasks;
 
     TaskFuture(List<Handoff> tasks) {
         this.tasks = tasks;
     }
 
-    /** Completes the future with the task's own outcome. */
+    /** Completes the future with the work's own outcome. Unlike {@link #complete}, this abandons nothing. */
     void deliver(T result, @Nullable Throwable failure) {
         if (failure == null) {
             super.complete(result);
@@ -76,13 +82,19 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
         return new TaskFuture<>(tasks);
     }
 
-    /** Its task surrounds only the application's function, because the thread that has run a stage goes on to others. */
+    /**
+     * Captures the saga and the transaction of the code that adds a stage. They are bound only around the application's
+     * function, because the thread goes on to run the stages of others.
+     */
     private static Handoff beginStage() {
         return Handoff.beginOptional("a stage of a future");
     }
 
-    /** Adds the tasks of a stage and of a future on which it depends to the stage's future. */
-    private static <U> CompletableFuture<U> behind(
+    /**
+     * Returns the future of a new stage, after recording that it depends on the stage's own work and on that of the
+     * source. It has already inherited the tasks of this future from {@link #newIncompleteFuture}.
+     */
+    private static <U> CompletableFuture<U> dependingOn(
             CompletableFuture<U> result, Handoff stage, CompletionStage<?> source) {
         if (result instanceof TaskFuture<U> future) {
             List<Handoff> earlier = source instanceof TaskFuture<?> known ? known.tasks : List.of();
@@ -97,57 +109,58 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     @Override
     public <U> CompletableFuture<U> thenApply(Function<? super T, ? extends U> action) {
         Handoff stage = beginStage();
-        return behind(super.thenApply(value -> stage.call(() -> action.apply(value))), stage, this);
+        return dependingOn(super.thenApply(value -> stage.call(() -> action.apply(value))), stage, this);
     }
 
     @Override
     public CompletableFuture<Void> thenAccept(Consumer<? super T> action) {
         Handoff stage = beginStage();
-        return behind(super.thenAccept(value -> stage.run(() -> action.accept(value))), stage, this);
+        return dependingOn(super.thenAccept(value -> stage.run(() -> action.accept(value))), stage, this);
     }
 
     @Override
     public CompletableFuture<Void> thenRun(Runnable action) {
         Handoff stage = beginStage();
-        return behind(super.thenRun(() -> stage.run(action)), stage, this);
+        return dependingOn(super.thenRun(() -> stage.run(action)), stage, this);
     }
 
     @Override
     public <U> CompletableFuture<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> action) {
         Handoff stage = beginStage();
-        return behind(super.thenCompose(value -> stage.call(() -> action.apply(value))), stage, this);
+        return dependingOn(super.thenCompose(value -> stage.call(() -> action.apply(value))), stage, this);
     }
 
     @Override
     public <U> CompletableFuture<U> handle(BiFunction<? super T, Throwable, ? extends U> action) {
         Handoff stage = beginStage();
-        return behind(super.handle((value, failure) -> stage.call(() -> action.apply(value, failure))), stage, this);
+        return dependingOn(
+                super.handle((value, failure) -> stage.call(() -> action.apply(value, failure))), stage, this);
     }
 
     @Override
     public CompletableFuture<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
         Handoff stage = beginStage();
-        return behind(
+        return dependingOn(
                 super.whenComplete((value, failure) -> stage.run(() -> action.accept(value, failure))), stage, this);
     }
 
     @Override
     public CompletableFuture<T> exceptionally(Function<Throwable, ? extends T> action) {
         Handoff stage = beginStage();
-        return behind(super.exceptionally(failure -> stage.call(() -> action.apply(failure))), stage, this);
+        return dependingOn(super.exceptionally(failure -> stage.call(() -> action.apply(failure))), stage, this);
     }
 
     @Override
     public CompletableFuture<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> action) {
         Handoff stage = beginStage();
-        return behind(super.exceptionallyCompose(failure -> stage.call(() -> action.apply(failure))), stage, this);
+        return dependingOn(super.exceptionallyCompose(failure -> stage.call(() -> action.apply(failure))), stage, this);
     }
 
     @Override
     public <U, V> CompletableFuture<V> thenCombine(
             CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action) {
         Handoff stage = beginStage();
-        return behind(
+        return dependingOn(
                 super.thenCombine(other, (first, second) -> stage.call(() -> action.apply(first, second))),
                 stage,
                 other);
@@ -157,7 +170,7 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     public <U> CompletableFuture<Void> thenAcceptBoth(
             CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
         Handoff stage = beginStage();
-        return behind(
+        return dependingOn(
                 super.thenAcceptBoth(other, (first, second) -> stage.run(() -> action.accept(first, second))),
                 stage,
                 other);
@@ -166,6 +179,6 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     @Override
     public CompletableFuture<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
         Handoff stage = beginStage();
-        return behind(super.runAfterBoth(other, () -> stage.run(action)), stage, other);
+        return dependingOn(super.runAfterBoth(other, () -> stage.run(action)), stage, other);
     }
 }

@@ -1,0 +1,115 @@
+package io.assent.participant.internal.propagation.thread;
+
+import io.assent.participant.CarriedTransaction;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.context.WriteWatch;
+import io.assent.participant.saga.SagaContext;
+import java.lang.reflect.Method;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.util.ClassUtils;
+
+/**
+ * The advice that carries a saga and a transaction through the proxy of a method that returns a future.
+ *
+ * <p>Any other advisor of such a method may continue on another thread, where nothing is bound.
+ * {@link ResilientMethods} therefore installs {@link #begin} before all of them, {@link #resume} between each two, and
+ * {@link #attempt} after the last. These pass the {@link FutureCall} to each other in an attribute of the invocation.
+ */
+final class FutureAdvice {
+
+    /** The attribute that has the {@link FutureCall}. */
+    private static final String CALL = FutureCall.class.getName();
+
+    /**
+     * The attribute that has the method's name if it leaves its caller's transaction behind. It serves only warnings.
+     */
+    private static final String ASYNC_METHOD = WriteWatch.class.getName();
+
+    private static final ThreadLocal<@Nullable FutureCall> ADVISED = new ThreadLocal<>();
+
+    private FutureAdvice() {}
+
+    /**
+     * Returns the call whose advice this thread runs. It is null outside sagas and transactions, and in the method
+     * itself.
+     */
+    static @Nullable FutureCall advised() {
+        return ADVISED.get();
+    }
+
+    /** Begins the call on the caller's thread. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The proxy returns it with the type of the method.
+    static @Nullable Object begin(MethodInvocation invocation) throws Throwable {
+        boolean callerHasTransaction = TransactionContext.current() != null
+                || CarriedTransaction.current() != null
+                || WriteWatch.asyncMethod() != null;
+        if (SagaContext.current() == null && !callerHasTransaction) {
+            return invocation.proceed();
+        }
+        Handoff task = beginTask(invocation);
+        if (callerHasTransaction && task.transaction() == null) {
+            attributesOf(invocation)
+                    .setUserAttribute(ASYNC_METHOD, ClassUtils.getQualifiedMethodName(invocation.getMethod()));
+        }
+        if (task.isEmpty()) {
+            return invocation.proceed();
+        }
+        FutureCall call = new FutureCall(task);
+        attributesOf(invocation).setUserAttribute(CALL, call);
+        SagaContext.Scope bound = call.bind();
+        SagaContext.Scope advising = setAdvised(call);
+        try (bound;
+                advising) {
+            return call.start(invocation);
+        }
+    }
+
+    /** As with a local transaction, a method with only {@code @Async} is independent of its caller's transaction. */
+    private static Handoff beginTask(MethodInvocation invocation) {
+        Method method = invocation.getMethod();
+        String name = "the future of " + ClassUtils.getQualifiedMethodName(method);
+        return MethodTraits.usesResilience4j(method, SpringTransactions.targetClass(invocation))
+                ? Handoff.begin(name)
+                : Handoff.beginWithoutTransaction(name);
+    }
+
+    /** Binds the call again for the next advisor, in case the previous one has changed the thread. */
+    static @Nullable Object resume(MethodInvocation invocation) throws Throwable {
+        if (attributesOf(invocation).getUserAttribute(CALL) instanceof FutureCall call) {
+            SagaContext.Scope bound = call.bind();
+            SagaContext.Scope advising = setAdvised(call);
+            try (bound;
+                    advising) {
+                return invocation.proceed();
+            }
+        }
+        return invocation.proceed();
+    }
+
+    /** Runs the method itself, as one attempt of the call. */
+    static @Nullable Object attempt(MethodInvocation invocation) throws Throwable {
+        SagaContext.Scope inMethod = setAdvised(null);
+        String asyncMethod = (String) attributesOf(invocation).getUserAttribute(ASYNC_METHOD);
+        TransactionContext.Scope namedInWarnings = WriteWatch.bindAsyncMethod(asyncMethod)::run;
+        try (inMethod;
+                namedInWarnings) {
+            return attributesOf(invocation).getUserAttribute(CALL) instanceof FutureCall call
+                    ? call.attempt(invocation)
+                    : invocation.proceed();
+        }
+    }
+
+    private static ProxyMethodInvocation attributesOf(MethodInvocation invocation) {
+        return (ProxyMethodInvocation) invocation;
+    }
+
+    /** Sets the result of {@link #advised} until the returned scope is closed. */
+    private static SagaContext.Scope setAdvised(@Nullable FutureCall call) {
+        FutureCall before = ADVISED.get();
+        ADVISED.set(call);
+        return () -> ADVISED.set(before);
+    }
+}
