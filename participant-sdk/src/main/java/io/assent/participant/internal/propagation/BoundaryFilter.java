@@ -22,9 +22,15 @@ import org.springframework.web.context.request.async.WebAsyncUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Handles requests that arrive without a transaction or a saga. Their responses must not reveal branches or receipts,
- * even if a controller returns the response of a participant. If the caller has a transaction or a saga that it did not
- * send, the filter also warns about work that would survive its failure.
+ * Handles incoming requests that carry no transaction or no saga. It has two tasks:
+ *
+ * <ul>
+ *   <li>It removes the response headers that list a transaction's branches or a saga's effects, unless the request
+ *       belongs to one. A controller that returns a participant's response would otherwise reveal them to an outside
+ *       client.
+ *   <li>If the caller says that it has a transaction or a saga which it did not send, the filter warns about work that
+ *       would stay after the caller's failure.
+ * </ul>
  */
 public final class BoundaryFilter extends OncePerRequestFilter {
 
@@ -35,23 +41,27 @@ public final class BoundaryFilter extends OncePerRequestFilter {
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
-        TransactionContext.Scope observed = isMarked(request) ? observe(request) : () -> {};
-        try (observed) {
+        TransactionContext.Scope watch = hasUnsentContext(request) ? watchWrites(request) : () -> {};
+        try (watch) {
             chain.doFilter(request, new FilteredResponse(request, response));
         }
     }
 
     /** Returns whether the caller has a transaction or a saga that it did not send. */
-    static boolean isMarked(HttpServletRequest request) {
+    static boolean hasUnsentContext(HttpServletRequest request) {
         return request.getHeader(Headers.UNPROPAGATED) != null
                 || SagaCall.UNPROPAGATED.equals(request.getHeader(SagaCall.HEADER));
     }
 
-    private TransactionContext.Scope observe(HttpServletRequest request) {
-        Supplier<Runnable> observe = () -> WriteWatch.begin(work -> warn(request, work))::close;
+    /**
+     * Watches the request's thread until the scope is closed, and later the thread of a controller's {@code Callable}.
+     */
+    private TransactionContext.Scope watchWrites(HttpServletRequest request) {
+        Supplier<Runnable> watchCurrentThread = () -> WriteWatch.begin(work -> warn(request, work))::close;
         WebAsyncUtils.getAsyncManager(request)
-                .registerCallableInterceptor(BoundaryFilter.class, new CallablePropagation(observe));
-        return observe.get()::run;
+                .registerCallableInterceptor(BoundaryFilter.class, new CallablePropagation(watchCurrentThread));
+        Runnable endWatch = watchCurrentThread.get();
+        return endWatch::run;
     }
 
     private void warn(HttpServletRequest request, String work) {
@@ -95,8 +105,10 @@ public final class BoundaryFilter extends OncePerRequestFilter {
         }
 
         private boolean allows(String name) {
-            return (inTransaction || !Headers.BRANCH.equalsIgnoreCase(name))
-                    && (inSaga || !SagaCall.EFFECTS_HEADER.equalsIgnoreCase(name));
+            if (Headers.BRANCH.equalsIgnoreCase(name)) {
+                return inTransaction;
+            }
+            return inSaga || !SagaCall.EFFECTS_HEADER.equalsIgnoreCase(name);
         }
     }
 }

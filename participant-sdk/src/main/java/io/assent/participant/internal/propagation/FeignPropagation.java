@@ -30,10 +30,13 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.util.UriComponentsBuilder;
 
-/** Propagates the current transaction and saga in calls of an OpenFeign client. */
+/**
+ * Propagates the current transaction and saga in calls of an OpenFeign client. It only adapts that client to an {@link
+ * OutgoingCall}, which has the rules.
+ */
 public record FeignPropagation(Propagator propagator) implements Capability, Ordered {
 
-    private static final boolean LOAD_BALANCER = ClassUtils.isPresent(
+    private static final boolean LOAD_BALANCER_PRESENT = ClassUtils.isPresent(
                     "org.springframework.cloud.client.loadbalancer.LoadBalancerClient",
                     FeignPropagation.class.getClassLoader())
             && ClassUtils.isPresent(
@@ -47,7 +50,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
 
     @Override
     public Client enrich(Client client) {
-        Client direct = LOAD_BALANCER ? LoadBalancers.delegateOf(client) : client;
+        Client withoutBalancer = LOAD_BALANCER_PRESENT ? LoadBalancers.delegateOf(client) : client;
         return (request, options) -> {
             try (OutgoingCall call = propagator.start(
                     Caller.current(),
@@ -55,12 +58,15 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
                     uriOf(request),
                     headersOf(request.headers()),
                     templateOf(request))) {
-                return send(call, client, direct, request, options);
+                return send(call, client, withoutBalancer, request, options);
             }
         };
     }
 
-    /** Runs each method as a task of the saga, because its decoder can throw after a successful response. */
+    /**
+     * Runs each method of the client as a {@link SagaTask}. Its decoder can throw after a successful response, and the
+     * saga must then learn that the application has not seen that success.
+     */
     @Override
     public InvocationHandlerFactory enrich(InvocationHandlerFactory factory) {
         return (target, handlers) -> {
@@ -92,26 +98,28 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
                 : template.methodMetadata().template().path();
     }
 
-    /** Sends the call. One that goes to a named instance bypasses the load balancer. */
+    /** Sends the request, and again for as long as the call asks for it. */
     private static Response send(
-            OutgoingCall call, Client client, Client direct, Request original, Request.Options options)
+            OutgoingCall call, Client client, Client withoutBalancer, Request original, Request.Options options)
             throws IOException {
-        HttpHeaders headers = headersOf(original.headers());
-        call.beforeSend(headers, original.body());
-        boolean redirected = !call.uri().equals(call.original);
-        Request request = copy(original, redirected ? call.uri().toString() : original.url(), headers);
-        try {
-            Response response = receive(call, (redirected ? direct : client).execute(request, options));
-            if (response != null) {
-                return response;
+        while (true) {
+            HttpHeaders headers = headersOf(original.headers());
+            call.beforeSend(headers, original.body());
+            // A load balancer would take the address of a particular instance for the name of a service.
+            boolean toInstance = !call.uri().equals(call.original);
+            Request request = copy(original, toInstance ? call.uri().toString() : original.url(), headers);
+            try {
+                Response response = receive(call, (toInstance ? withoutBalancer : client).execute(request, options));
+                if (response != null) {
+                    return response;
+                }
+            } catch (IOException | RuntimeException e) {
+                if (call.onFailure(e) == ErrorHandling.PASS_ON) {
+                    throw e;
+                }
             }
-        } catch (IOException | RuntimeException e) {
-            if (call.onFailure(e) == ErrorHandling.PASS_ON) {
-                throw e;
-            }
+            LockSupport.parkNanos(call.pause().toNanos());
         }
-        LockSupport.parkNanos(call.pause().toNanos());
-        return send(call, client, direct, original, options);
     }
 
     /** Returns the response for the application, or null to send the request again. */
@@ -129,6 +137,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
             return withBody(response, ReceivedProblem.wholeBody(problem, content));
         }
         Runnable onFailure = call.bodyFailureHandler();
+        // A repeatable body is already in memory, and cannot break off.
         return body != null && !body.isRepeatable() && onFailure != null
                 ? withBody(response, new ObservedBody(body.asInputStream(), onFailure))
                 : response;

@@ -12,8 +12,12 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 
 /**
- * One request of the application, independent of its HTTP client. This class stands for a request whose result affects
- * no outcome. Its subclasses account for the requests of a transaction and of a saga.
+ * One request of the application, independent of its HTTP client. The adapter of that client calls {@link #beforeSend},
+ * sends the request, and reports the result to {@link #onResponse} or {@link #onFailure}. Their results tell it how to
+ * continue. Finally it closes the call.
+ *
+ * <p>This class itself serves a request that takes part in nothing. The subclasses add the rules for a transaction and
+ * for a saga.
  */
 sealed class OutgoingCall implements AutoCloseable permits TransactionCall, SagaRequest {
 
@@ -36,7 +40,11 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
     }
 
     final String method;
+
+    /** The URL that the application has named. */
     final URI original;
+
+    /** The headers that {@link Propagator} has chosen, which are the same in each attempt. */
     private final Map<String, String> fixedHeaders;
 
     OutgoingCall(String method, URI uri, Map<String, String> fixedHeaders) {
@@ -70,6 +78,7 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
         beforeSend(headers);
     }
 
+    /** Records the response. Status 428 may mean that the service requires a transaction, which only the body tells. */
     ResponseHandling onResponse(int status, HttpHeaders headers) {
         return status == HttpStatus.PRECONDITION_REQUIRED.value() && ReceivedProblem.isProblem(headers)
                 ? ResponseHandling.READ_PROBLEM
@@ -101,7 +110,9 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
         return ErrorHandling.PASS_ON;
     }
 
-    /** Returns the action to run if the body of the recorded response breaks off, or null if that affects no outcome. */
+    /**
+     * Returns the action to run if the body of the recorded response breaks off, or null if that affects no outcome.
+     */
     @Nullable
     Runnable bodyFailureHandler() {
         return null;

@@ -24,8 +24,11 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
 
 /**
- * Propagates the current transaction and saga in calls of a {@code RestClient} or {@code RestTemplate}. It follows the
- * builder's other interceptors, so that it sees each of their attempts. A load balancer's comes after it.
+ * Propagates the current transaction and saga in calls of a {@code RestClient} or {@code RestTemplate}. It only adapts
+ * these clients to an {@link OutgoingCall}, which has the rules.
+ *
+ * <p>It runs after the builder's other interceptors, so that it sees each attempt if one of them retries. Only the
+ * interceptor of a load balancer runs later.
  */
 public final class PropagationInterceptor implements ClientHttpRequestInterceptor, Ordered {
 
@@ -37,7 +40,12 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
 
     private final Propagator propagator;
 
-    /** Creates an interceptor for a program whose calls all take part. */
+    /**
+     * Creates an interceptor for a program without auto-configuration, in which all hosts take part.
+     *
+     * @param coordinators the base URLs of the coordinators
+     * @param acceptsVotes whether the coordinators accept votes that branches give in their responses
+     */
     public PropagationInterceptor(List<URI> coordinators, BooleanSupplier acceptsVotes) {
         this(new Propagator(coordinators, acceptsVotes, null, () -> true));
     }
@@ -78,7 +86,11 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         }
     }
 
-    /** A factory that wraps the result of {@code RestTemplate.getRequestFactory} runs the interceptors a second time. */
+    /**
+     * Returns whether this thread has already intercepted the request, which must not count as a second call. That
+     * happens if a factory wraps the result of {@code RestTemplate.getRequestFactory}, which includes the interceptors.
+     * The request is recognized by the headers whose values are specific to one call.
+     */
     private static boolean isSameCall(HttpHeaders outer, HttpHeaders inner) {
         return Stream.of(Headers.TIMEOUT, SagaCall.HEADER)
                 .anyMatch(name -> outer.getFirst(name) != null && Objects.equals(outer.get(name), inner.get(name)));
@@ -92,21 +104,33 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
                 Propagator.marksOf(Caller.current(), request.getMethod().name()).forEach(request.getHeaders()::set);
             }
         });
-        StreamingRequests.applyTo(template, "requestFactory");
+        StreamingRequests.installFactory(template, "requestFactory");
     }
 
     /** Sends the request, and again for as long as the call asks for it. */
     static ClientHttpResponse send(
             OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
+        HttpRequest attempt = request;
+        while (true) {
+            ClientHttpResponse response = sendOnce(call, attempt, body, execution);
+            if (response != null) {
+                return response;
+            }
+            LockSupport.parkNanos(call.pause().toNanos());
+            attempt = nextAttempt(call, attempt);
+        }
+    }
+
+    /** Returns the response for the application, or null to send the request again. */
+    private static @Nullable ClientHttpResponse sendOnce(
+            OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
         call.beforeSend(request.getHeaders(), body);
         ClientHttpResponse response = null;
         try {
             response = execution.execute(request, body);
-            ClientHttpResponse result = receive(call, request, response);
-            if (result != null) {
-                return result;
-            }
+            return receive(call, request, response);
         } catch (IOException | RuntimeException e) {
             if (response != null) {
                 response.close();
@@ -114,17 +138,20 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             if (call.onFailure(e) == ErrorHandling.PASS_ON) {
                 throw e;
             }
+            return null;
         }
-        LockSupport.parkNanos(call.pause().toNanos());
+    }
+
+    /** Returns the request with the URL that the call has chosen for its next attempt. */
+    private static HttpRequest nextAttempt(OutgoingCall call, HttpRequest request) {
         URI next = call.uri();
         LoadBalancerBypass.markIfRedirected(call, request.getAttributes());
-        HttpRequest redirected = new HttpRequestWrapper(request) {
+        return new HttpRequestWrapper(request) {
             @Override
             public URI getURI() {
                 return next;
             }
         };
-        return send(call, redirected, body, execution);
     }
 
     /** Returns the response for the application, or null to send the request again. */
@@ -132,7 +159,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             OutgoingCall call, HttpRequest request, ClientHttpResponse response) throws IOException {
         if (call instanceof SagaRequest saga) {
             saga.afterSend(request.getHeaders());
-            request.getAttributes().put(ReadFailureObserver.CALL, saga.call());
+            request.getAttributes().put(ReadFailureObserver.CALL, saga.sagaCall());
         }
         ResponseHandling handling = call.onResponse(response.getStatusCode().value(), response.getHeaders());
         if (handling == ResponseHandling.PASS_ON) {

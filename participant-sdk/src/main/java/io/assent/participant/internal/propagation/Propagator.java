@@ -21,36 +21,45 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
 /**
- * Decides what an outgoing request takes part in, for every kind of HTTP client.
+ * Decides what an outgoing request takes part in, for every kind of HTTP client. The adapters call {@link #start},
+ * which chooses the kind of {@link OutgoingCall}:
  *
- * <p>A request belongs to its caller's transaction if there is one, because no saga step can run in it, and otherwise to
- * its caller's saga. A request that must not take part is only marked, so that a participant rejects it instead of
- * working independently. This class is thread-safe.
+ * <ul>
+ *   <li>In a transaction, a {@link TransactionCall}. That also applies inside a saga, because no step can run in a
+ *       transaction.
+ *   <li>In a saga without a transaction, a {@link SagaRequest}.
+ *   <li>Otherwise, and for a host that takes no part, a plain call. If its caller has a transaction or a saga, the
+ *       request is <i>marked</i> as unpropagated, so that a participant rejects it instead of working independently.
+ * </ul>
+ *
+ * <p>This class is thread-safe.
  */
 public final class Propagator {
 
     private final String coordinators;
     private final BooleanSupplier acceptsVotes;
     private final @Nullable Predicate<URI> listed;
-    private final SagaHeaderOwnership ownership;
+    private final SagaHeaderOwnership sagaHeaderOwnership;
     private final OutsideCallWarnings warnings = new OutsideCallWarnings();
     private final WritingPaths paths = new WritingPaths(Duration.ofMinutes(10));
 
     /**
      * Creates the propagator.
      *
-     * @param acceptsVotes whether the coordinators accept early votes; if not, none is requested
+     * @param coordinators the base URLs that each call in a transaction names in its headers
+     * @param acceptsVotes whether the coordinators accept votes that branches give in their responses. If not, no call
+     *     requests one
      * @param listed whether the host of a URL takes part in transactions and sagas, or null if all hosts do
      */
     public Propagator(
             List<URI> coordinators,
             BooleanSupplier acceptsVotes,
             @Nullable Predicate<URI> listed,
-            SagaHeaderOwnership ownership) {
+            SagaHeaderOwnership sagaHeaderOwnership) {
         this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
         this.acceptsVotes = acceptsVotes;
         this.listed = listed;
-        this.ownership = ownership;
+        this.sagaHeaderOwnership = sagaHeaderOwnership;
     }
 
     /** Returns whether a request to the URL carries its caller's transaction or saga. */
@@ -58,7 +67,10 @@ public final class Propagator {
         return caller.hasContext() && takesPart(uri);
     }
 
-    /** Warns if a call to a host that takes part lacks the transaction or saga of the code further up. */
+    /**
+     * Warns if the call would stay outside a transaction or saga that exists further up: in the caller of an
+     * {@code @Async} method, or in a calling service that has not sent it.
+     */
     private void warnIfIndependent(Caller caller, String method, URI uri) {
         String asyncMethod = WriteWatch.asyncMethod();
         if (caller.transaction() == null && asyncMethod != null) {
@@ -69,7 +81,7 @@ public final class Propagator {
         }
     }
 
-    /** Returns the headers of a request that does not carry its caller's transaction and saga. */
+    /** Returns the headers that mark a request as sent without its caller's transaction and saga. */
     static Map<String, String> marksOf(Caller caller, String method) {
         Map<String, String> marks = new HashMap<>();
         if (caller.transaction() != null) {
@@ -93,33 +105,43 @@ public final class Propagator {
         if (!carriesContext(caller, uri)) {
             return new OutgoingCall(method, uri, marksOf(caller, method));
         }
-        Map<String, String> fixed = new HashMap<>();
-        SagaContext saga = caller.saga();
-        if (saga != null && ownership.setsHeader(headers.getFirst(SagaContext.HEADER) != null)) {
-            fixed.put(SagaContext.HEADER, saga.url());
-        } else {
-            saga = null;
+        Map<String, String> fixedHeaders = new HashMap<>();
+        SagaContext saga = sagaToSend(caller, headers);
+        if (saga != null) {
+            fixedHeaders.put(SagaContext.HEADER, saga.url());
         }
         TransactionContext transaction = caller.transaction();
         if (transaction != null) {
-            // A call that only reads, or that a circuit breaker watches, need not end before the transaction.
-            TransactionContext.Scope inFlight = ContextState.of(transaction)
-                    .tryBeginCall(!SafeMethods.contains(method) && caller.carried() == null);
+            TransactionContext.Scope inFlight =
+                    ContextState.of(transaction).tryBeginCall(mustEndBeforeTransaction(caller, method));
             if (inFlight != null) {
                 if (saga != null) {
-                    fixed.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
+                    fixedHeaders.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
                 }
-                return new TransactionCall(
-                        this,
-                        new TransactionCall.Origin(transaction, caller.carried(), inFlight),
-                        method,
-                        uri,
-                        fixed,
-                        template);
+                TransactionCall.Origin origin = new TransactionCall.Origin(transaction, caller.carried(), inFlight);
+                return new TransactionCall(this, origin, method, uri, fixedHeaders, template);
             }
-            fixed.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
+            // The transaction has ended, so the request is only marked.
+            fixedHeaders.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
         }
-        return saga == null ? new OutgoingCall(method, uri, fixed) : new SagaRequest(saga, method, uri, fixed);
+        return saga == null
+                ? new OutgoingCall(method, uri, fixedHeaders)
+                : new SagaRequest(saga, method, uri, fixedHeaders);
+    }
+
+    /** Returns the caller's saga, or null if it has none or the application controls the saga header itself. */
+    private @Nullable SagaContext sagaToSend(Caller caller, HttpHeaders headers) {
+        SagaContext saga = caller.saga();
+        return saga != null && sagaHeaderOwnership.setsHeader(headers.getFirst(SagaContext.HEADER) != null)
+                ? saga
+                : null;
+    }
+
+    /**
+     * A call that only reads, or that a circuit breaker may give up, can still be running when the transaction ends.
+     */
+    private static boolean mustEndBeforeTransaction(Caller caller, String method) {
+        return !SafeMethods.contains(method) && caller.carried() == null;
     }
 
     /** Returns whether the host of a URL takes part in transactions and sagas. */
@@ -127,7 +149,9 @@ public final class Propagator {
         return listed == null || listed.test(uri);
     }
 
-    /** Returns whether the application has named the host of a URL as one of its own. */
+    /**
+     * Returns whether {@code assent.propagation.hosts} names the host. Unlike {@link #takesPart}, false without a list.
+     */
     boolean isListed(URI uri) {
         return listed != null && listed.test(uri);
     }

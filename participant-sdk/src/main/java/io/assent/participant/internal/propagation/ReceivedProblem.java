@@ -28,7 +28,12 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
         return WireJson.isProblem(headers.getFirst(HttpHeaders.CONTENT_TYPE));
     }
 
-    /** Returns the body for the application, given the bytes that have been read from it. */
+    /**
+     * Reassembles the body for the application.
+     *
+     * @param read the bytes that the SDK has read from it, at most {@link #MAX_BODY_BYTES}
+     * @param rest the stream from which it has read them
+     */
     static InputStream wholeBody(byte[] read, InputStream rest) {
         InputStream start = new ByteArrayInputStream(read);
         return read.length < MAX_BODY_BYTES ? start : new SequenceInputStream(start, rest);
@@ -36,13 +41,13 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
 
     /** Parses the body of the response to a request for this URI. */
     static ReceivedProblem read(byte[] body, URI requested) {
-        JsonNode problem = problem(body);
+        JsonNode problem = parse(body);
         return new ReceivedProblem(
                 ProblemType.ofUrn(problem.path("type").asString("")).orElse(null),
-                resolveHolderUrl(problem, requested));
+                urlAtOtherInstance(problem, requested));
     }
 
-    private static JsonNode problem(byte[] body) {
+    private static JsonNode parse(byte[] body) {
         try {
             return WireJson.MAPPER.readTree(body);
         } catch (JacksonException e) {
@@ -50,26 +55,34 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
         }
     }
 
-    private static @Nullable URI resolveHolderUrl(JsonNode problem, URI requested) {
+    /** Combines the base URL that the problem names with the request's path and query. */
+    private static @Nullable URI urlAtOtherInstance(JsonNode problem, URI requested) {
         try {
-            URI holder = URI.create(problem.path("instanceUrl").asString(""));
-            // A gateway may have stripped a prefix. The instance behind it expects the path without that prefix.
-            String received = problem.path("instance").asString("");
-            String path = received.startsWith("/") && requested.getRawPath().endsWith(received)
-                    ? received
-                    : requested.getRawPath();
+            URI baseUrl = URI.create(problem.path("instanceUrl").asString(""));
+            String path = pathAtInstance(problem, requested);
             String query = requested.getRawQuery() == null ? "" : "?" + requested.getRawQuery();
-            return isSafeTarget(holder, requested)
-                    ? URI.create(Urls.trimTrailingSlashes(holder.toString()) + path + query)
+            return isSafeTarget(baseUrl, requested)
+                    ? URI.create(Urls.trimTrailingSlashes(baseUrl.toString()) + path + query)
                     : null;
         } catch (IllegalArgumentException e) {
             return null;
         }
     }
 
+    /**
+     * A gateway may have stripped a prefix from the path, and the instances behind it expect the path without that
+     * prefix. The standard field {@code instance} has the path that the service received.
+     */
+    private static String pathAtInstance(JsonNode problem, URI requested) {
+        String received = problem.path("instance").asString("");
+        return received.startsWith("/") && requested.getRawPath().endsWith(received)
+                ? received
+                : requested.getRawPath();
+    }
+
     /** Allows only a plain base URL and no downgrade from TLS, because the request contains user credentials. */
-    private static boolean isSafeTarget(URI holder, URI requested) {
-        return BaseUrls.isValid(holder)
-                && ("https".equalsIgnoreCase(holder.getScheme()) || "http".equalsIgnoreCase(requested.getScheme()));
+    private static boolean isSafeTarget(URI baseUrl, URI requested) {
+        return BaseUrls.isValid(baseUrl)
+                && ("https".equalsIgnoreCase(baseUrl.getScheme()) || "http".equalsIgnoreCase(requested.getScheme()));
     }
 }

@@ -21,11 +21,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Logs {@link RejectedWork} once for each route, and keeps an exception handler from reporting it as a success.
+ * The outermost filter for requests in which the SDK has {@linkplain RejectedWork rejected work}. It logs the rejection
+ * once for each route, and explains an unhandled one to a caller with a transaction.
  *
- * <p>The filters for transactions and sagas abort or cancel such a request. They cannot do so if the caller has not sent
- * its transaction or saga, or if an outer filter or an error page chooses the status. This outermost filter therefore
- * sets status 500. Requests of callers without a transaction or saga keep their status.
+ * <p>It also keeps an exception handler from turning a rejection into a success, after which the caller would commit
+ * without that work. The inner filters for transactions and sagas normally abort or cancel in that case. They cannot if
+ * the caller has not sent its transaction or saga, or if an outer filter or an error page chooses the status. This
+ * filter then sets status 500. Requests of callers without a transaction or saga keep their status.
  */
 public final class RejectedWorkFilter implements Filter {
 
@@ -38,14 +40,14 @@ public final class RejectedWorkFilter implements Filter {
             throws IOException, ServletException {
         HttpServletRequest http = (HttpServletRequest) request;
         CheckedResponse checked = new CheckedResponse(http, (HttpServletResponse) response);
-        // An asynchronous dispatch still has the wrappers of the first, and those of the inner filters must see the
-        // status first.
-        boolean wrap = checked.correctsStatus && request.getDispatcherType() != DispatcherType.ASYNC;
+        // An asynchronous dispatch still has all wrappers of the first dispatch. A further one around them would see
+        // the status before the inner filters do.
+        boolean wrap = checked.callerHasContext && request.getDispatcherType() != DispatcherType.ASYNC;
         try {
             chain.doFilter(request, wrap ? checked : response);
-            checked.beforeSending(checked.getStatus());
+            checked.checkStatus(checked.getStatus());
         } catch (ServletException | RuntimeException e) {
-            if (!explain(NestedExceptionUtils.getMostSpecificCause(e), http, (HttpServletResponse) response)) {
+            if (!tryToExplain(NestedExceptionUtils.getMostSpecificCause(e), http, (HttpServletResponse) response)) {
                 throw e;
             }
         } finally {
@@ -54,10 +56,12 @@ public final class RejectedWorkFilter implements Filter {
     }
 
     /**
-     * Responds to a call in a transaction whose rejection the application has not handled, because the container's error
-     * page would hide the explanation. The headers stay, since they report the call's branches.
+     * Responds to a call in a transaction whose rejection the application has not handled, because the container's
+     * error page would hide the explanation. The headers stay, since they report the call's branches.
+     *
+     * @return whether it has written the response
      */
-    private static boolean explain(Throwable failure, HttpServletRequest request, HttpServletResponse response)
+    private static boolean tryToExplain(Throwable failure, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
         if (!(failure instanceof WorkOutsideBranchException)
                 || request.getHeader(Headers.TRANSACTION) == null
@@ -85,25 +89,31 @@ public final class RejectedWorkFilter implements Filter {
     private final class CheckedResponse extends InterceptedResponse {
 
         private final HttpServletRequest request;
-        private final boolean correctsStatus;
+        private final boolean callerHasContext;
 
         CheckedResponse(HttpServletRequest request, HttpServletResponse response) {
             super(response);
             this.request = request;
-            this.correctsStatus = request.getHeader(Headers.TRANSACTION) != null || BoundaryFilter.isMarked(request);
+            this.callerHasContext =
+                    request.getHeader(Headers.TRANSACTION) != null || BoundaryFilter.hasUnsentContext(request);
         }
 
         @Override
         protected boolean beforeSending(int status) {
+            checkStatus(status);
+            return true;
+        }
+
+        /** Corrects a status that reports success although a rejection has escaped from the handler. */
+        void checkStatus(int status) {
             if (status < SC_BAD_REQUEST) {
                 RejectedWork.escaped(request).ifPresent(message -> {
                     warn(request, message);
-                    if (correctsStatus) {
+                    if (callerHasContext) {
                         setStatus(SC_INTERNAL_SERVER_ERROR);
                     }
                 });
             }
-            return true;
         }
     }
 }

@@ -18,8 +18,8 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 
 /**
- * Decides whether and where a {@link TransactionCall} is sent again after an instance of the called service has turned it
- * away without executing it. An instance does so for two reasons:
+ * Decides whether and where a {@link TransactionCall} is sent again after an instance of the called service has turned
+ * it away without executing it. An instance does so for two reasons:
  *
  * <ul>
  *   <li>It is shutting down. The call returns to the same URL, where a load balancer may select another instance. If
@@ -39,7 +39,7 @@ final class Resend {
 
     private static final int MAX_RESENDS_DURING_SHUTDOWN = 40;
 
-    /** Each of these waits up to a second for the key of the branch's row. */
+    /** These need no pause, because the called instance waits up to a second for a lock that the holder has. */
     private static final int MAX_RESENDS_TO_FIND_HOLDER = 8;
 
     private static final Duration RESEND_PAUSE = Duration.ofMillis(250);
@@ -53,7 +53,9 @@ final class Resend {
     private volatile @Nullable URI fallback;
     private volatile boolean sentToHolder;
 
-    /** The {@link Headers#RESEND} header of the last response, with digests of the credentials that its sender has. */
+    /**
+     * The {@link Headers#RESEND} header of the last response, or empty. It has the sender's {@link CredentialDigests}.
+     */
     private volatile String resendHeader = "";
 
     Resend(Propagator propagator, TransactionContext context, URI original) {
@@ -95,23 +97,25 @@ final class Resend {
             return ErrorHandling.PASS_ON;
         }
         URI named = problem.instanceUrl();
-        URI other = named != null && mayReceive(named, path, sent) ? named : null;
+        URI allowed = named != null && mayReceive(named, path, sent) ? named : null;
         if (problem.type() == ProblemType.NOT_READY) {
-            return onShutdown(other);
+            return onShutdown(allowed);
         }
-        return problem.type() == ProblemType.BRANCH_ELSEWHERE ? onBranchElsewhere(other) : ErrorHandling.PASS_ON;
+        return problem.type() == ProblemType.BRANCH_ELSEWHERE ? onBranchElsewhere(allowed) : ErrorHandling.PASS_ON;
     }
 
-    private ErrorHandling onShutdown(@Nullable URI other) {
+    private ErrorHandling onShutdown(@Nullable URI namedFallback) {
         int rejections = shutdownRejections.incrementAndGet();
-        fallback = other;
-        if (other != null && rejections >= IMMEDIATE_RESENDS) {
-            uri = other;
+        fallback = namedFallback;
+        if (namedFallback != null && rejections >= IMMEDIATE_RESENDS) {
+            uri = namedFallback;
         }
         return rejections <= MAX_RESENDS_DURING_SHUTDOWN ? ErrorHandling.RESEND : ErrorHandling.PASS_ON;
     }
 
-    /** The holder is null if a concurrent call has only just opened the branch, or if it must not be called directly. */
+    /**
+     * The holder is null if a concurrent call has only just opened the branch, or if it must not be called directly.
+     */
     private ErrorHandling onBranchElsewhere(@Nullable URI holder) {
         if (holder == null) {
             int searches = holderSearches.incrementAndGet();
@@ -134,16 +138,15 @@ final class Resend {
 
     /**
      * Returns whether the call may go to a URL that a response has named. The response can come from the target of a
-     * redirect, from which the HTTP client has withheld the credentials.
+     * redirect, from which the HTTP client has withheld the call's credentials. That host must not obtain them by
+     * naming itself.
      */
     private boolean mayReceive(URI target, String path, HttpHeaders sent) {
         String origin = CallPath.originOf(target);
         boolean allowed = origin.equals(CallPath.originOf(original))
                 || propagator.isListed(target)
-                || ContextState.of(context).live().stream()
-                        .anyMatch(branch -> (branch.endpoint() + "/").startsWith(origin + "/"))
-                || CredentialDigests.of(context.idIfBegun().orElseThrow(), sent::getFirst).stream()
-                        .allMatch(resendHeader::contains);
+                || holdsKnownBranch(origin)
+                || responderHasCredentials(sent);
         boolean firstRejection = shutdownRejections.get() + holderSearches.get() == 0;
         if (!allowed && firstRejection) {
             LOG.warn(
@@ -153,5 +156,16 @@ final class Resend {
                     origin);
         }
         return allowed;
+    }
+
+    private boolean holdsKnownBranch(String origin) {
+        return ContextState.of(context).live().stream()
+                .anyMatch(branch -> (branch.endpoint() + "/").startsWith(origin + "/"));
+    }
+
+    /** Returns whether the response proves that its sender has received all credentials. True if the call has none. */
+    private boolean responderHasCredentials(HttpHeaders sent) {
+        return CredentialDigests.of(context.idIfBegun().orElseThrow(), sent::getFirst).stream()
+                .allMatch(resendHeader::contains);
     }
 }

@@ -13,9 +13,13 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
 
 /**
- * Adapts the application's {@code RestTemplate}, {@code RestClient} and {@code RestClient.Builder} beans. One that lacks
- * Spring Boot's customizers is watched as an {@link UncustomizedClient}, and any other with a load balancer
- * receives a {@link LoadBalancerBypass}.
+ * Post-processes the application's {@code RestTemplate}, {@code RestClient} and {@code RestClient.Builder} beans:
+ *
+ * <ul>
+ *   <li>A bean that was built without Spring Boot's customizers lacks the {@link PropagationInterceptor}, so its calls
+ *       carry no transaction. It receives an {@link UncustomizedClient}, which warns about them.
+ *   <li>A bean that has both the interceptor and a load balancer receives a {@link LoadBalancerBypass}.
+ * </ul>
  *
  * <p>Templates are adapted when the application starts, because Spring Cloud and other beans configure them until then.
  */
@@ -33,7 +37,9 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
         this.propagator = propagator;
     }
 
-    /** Any order puts this before {@link StreamingRequests}, which must see the final client. */
+    /**
+     * Even the lowest precedence runs before the unordered {@link StreamingRequests}, which must see the final client.
+     */
     @Override
     public int getOrder() {
         return LOWEST_PRECEDENCE;
@@ -43,11 +49,11 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof RestTemplate template) {
             whenRunning(() -> adaptTemplate(template, name));
-        } else if (bean instanceof RestClient.Builder builder && isOfSpring(bean)) {
+        } else if (bean instanceof RestClient.Builder builder && isSpringsImplementation(bean)) {
             Source source = Source.ofBean(
                     "RestClient.Builder", name, "pass the builder to Spring Boot's RestClientBuilderConfigurer");
             adapt(builder, source);
-        } else if (bean instanceof RestClient client && isOfSpring(bean)) {
+        } else if (bean instanceof RestClient client && isSpringsImplementation(bean)) {
             Source source = Source.ofBean("RestClient", name, "create the bean with Spring Boot's RestClient.Builder");
             RestClient.Builder copy = client.mutate();
             return adapt(copy, source) ? copy.build() : bean;
@@ -55,7 +61,7 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
         return bean;
     }
 
-    private static boolean isOfSpring(Object bean) {
+    private static boolean isSpringsImplementation(Object bean) {
         return bean.getClass().getName().startsWith(SPRING_CLASSES) || StreamingRequests.isProxy(bean);
     }
 
@@ -69,10 +75,10 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
                 name,
                 "create the bean with Spring Boot's RestTemplateBuilder, and keep its interceptors");
         List<ClientHttpRequestInterceptor> interceptors = template.getInterceptors();
-        boolean balanced = LoadBalancerBypass.isNeededIn(interceptors);
-        if (lacksSdk(interceptors)) {
-            template.getClientHttpRequestInitializers().add(new UncustomizedClient(propagator, source, balanced));
-        } else if (balanced) {
+        boolean loadBalanced = LoadBalancerBypass.isNeededIn(interceptors);
+        if (lacksPropagation(interceptors)) {
+            template.getClientHttpRequestInitializers().add(new UncustomizedClient(propagator, source, loadBalanced));
+        } else if (loadBalanced) {
             LoadBalancerBypass.addTo(interceptors, RestClientBeans::withBypass);
         }
     }
@@ -80,25 +86,26 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
     /** Returns whether it has changed the builder. */
     private boolean adapt(RestClient.Builder builder, Source source) {
         List<ClientHttpRequestInterceptor> interceptors = new ArrayList<>();
-        // Reads a copy, because the access creates a list, and even an empty one makes a client buffer its requests.
+        // Reads from a clone, because this method creates the builder's list of interceptors, and even an empty list
+        // makes a client buffer its requests.
         builder.clone().requestInterceptors(interceptors::addAll);
-        boolean balanced = LoadBalancerBypass.isNeededIn(interceptors);
-        if (lacksSdk(interceptors)) {
+        boolean loadBalanced = LoadBalancerBypass.isNeededIn(interceptors);
+        if (lacksPropagation(interceptors)) {
             builder.requestInitializers(initializers -> {
-                // A client from a builder bean has inherited the warning, whose remedy concerns that builder.
+                // A client from a builder bean already has that bean's warning, which names the right remedy.
                 if (initializers.stream().noneMatch(UncustomizedClient.class::isInstance)) {
-                    initializers.add(new UncustomizedClient(propagator, source, balanced));
+                    initializers.add(new UncustomizedClient(propagator, source, loadBalanced));
                 }
             });
             return true;
         }
-        if (balanced) {
+        if (loadBalanced) {
             builder.requestInterceptors(own -> LoadBalancerBypass.addTo(own, RestClientBeans::withBypass));
         }
-        return balanced;
+        return loadBalanced;
     }
 
-    private static boolean lacksSdk(List<ClientHttpRequestInterceptor> interceptors) {
+    private static boolean lacksPropagation(List<ClientHttpRequestInterceptor> interceptors) {
         return interceptors.stream().noneMatch(PropagationInterceptor.class::isInstance);
     }
 

@@ -12,15 +12,18 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
 /**
- * A request in a saga. The ID of its {@link SagaCall} depends on the body, so the call starts when the encoded body is
- * about to be written. This class is thread-safe.
+ * An outgoing request in a saga. It passes the events of the HTTP client to a {@link SagaCall}, which records for the
+ * saga whether the request has taken effect.
+ *
+ * <p>The ID of a {@code SagaCall} depends on the request's body, so that a retry of the same request is recognized. It
+ * is therefore created only when the encoded body is about to be written. This class is thread-safe.
  */
 final class SagaRequest extends OutgoingCall {
 
     private static final Pattern BOUNDARY = Pattern.compile("(?i)^multipart/.*boundary=\"?([^\";]+)");
 
     private final SagaContext saga;
-    private @Nullable SagaCall call;
+    private @Nullable SagaCall sagaCall;
 
     SagaRequest(SagaContext saga, String method, URI uri, Map<String, String> fixedHeaders) {
         super(method, uri, fixedHeaders);
@@ -34,18 +37,20 @@ final class SagaRequest extends OutgoingCall {
     }
 
     /**
-     * Starts the call. A connector or a later filter can write the request again, which is a retry.
+     * Creates the saga's call, and adds its headers. If a connector or a later filter writes the request again, that is
+     * a retry, which ends the previous call.
      *
      * @param body null if it is streamed, and cannot be compared with that of another request
      */
     synchronized void beforeWrite(HttpHeaders headers, byte @Nullable [] body) {
         close();
-        call = new SagaCall(saga, method, original.toString(), body == null ? null : withoutBoundary(headers, body));
-        headers.set(SagaCall.HEADER, call.id());
-        headers.set(SagaTag.HEADER, SagaTag.of(saga).toHeader(call.id()));
+        sagaCall =
+                new SagaCall(saga, method, original.toString(), body == null ? null : withoutBoundary(headers, body));
+        headers.set(SagaCall.HEADER, sagaCall.id());
+        headers.set(SagaTag.HEADER, SagaTag.of(saga).toHeader(sagaCall.id()));
     }
 
-    /** Each attempt of a multipart request has a random boundary. */
+    /** Removes the random boundary of a multipart body, which would give each attempt another ID. */
     private static byte[] withoutBoundary(HttpHeaders headers, byte[] body) {
         Matcher boundary = BOUNDARY.matcher(String.valueOf(headers.getFirst(HttpHeaders.CONTENT_TYPE)));
         return boundary.find()
@@ -55,45 +60,49 @@ final class SagaRequest extends OutgoingCall {
                 : body;
     }
 
-    /** Returns the call. A later filter may have replaced the body, and sent the request without this class seeing it. */
-    synchronized SagaCall call() {
-        if (call == null) {
-            call = new SagaCall(saga, method, original.toString(), null);
+    /**
+     * Returns the saga's call. It is created here if {@link #beforeWrite} has not run, because a later filter has
+     * replaced the body.
+     */
+    synchronized SagaCall sagaCall() {
+        if (sagaCall == null) {
+            sagaCall = new SagaCall(saga, method, original.toString(), null);
         }
-        return call;
+        return sagaCall;
     }
 
     /** Checks the headers with which the request has been sent, which later interceptors can change. */
     void afterSend(HttpHeaders headers) {
-        if (!headers.getOrEmpty(SagaContext.HEADER).stream().allMatch(saga.url()::equals)
-                || !call().id().equals(headers.getFirst(SagaCall.HEADER))) {
-            call().onHeadersReplaced();
+        boolean intact = headers.getOrEmpty(SagaContext.HEADER).stream().allMatch(saga.url()::equals)
+                && sagaCall().id().equals(headers.getFirst(SagaCall.HEADER));
+        if (!intact) {
+            sagaCall().onHeadersReplaced();
         }
     }
 
     @Override
     ResponseHandling onResponse(int status, HttpHeaders headers) {
-        call().onResponse(status, headers.getOrEmpty(SagaCall.EFFECTS_HEADER));
+        sagaCall().onResponse(status, headers.getOrEmpty(SagaCall.EFFECTS_HEADER));
         return super.onResponse(status, headers);
     }
 
     @Override
     Runnable bodyFailureHandler() {
-        return call()::onBodyFailure;
+        return sagaCall()::onBodyFailure;
     }
 
     @Override
     synchronized ErrorHandling onFailure(Throwable failure) {
-        if (call != null) {
-            call.onFailure(failure);
+        if (sagaCall != null) {
+            sagaCall.onFailure(failure);
         }
         return ErrorHandling.PASS_ON;
     }
 
     @Override
     public synchronized void close() {
-        if (call != null) {
-            call.close();
+        if (sagaCall != null) {
+            sagaCall.close();
         }
     }
 }

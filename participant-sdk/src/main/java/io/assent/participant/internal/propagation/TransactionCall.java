@@ -11,14 +11,12 @@ import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.internal.http.SafeMethods;
 import io.assent.protocol.AbortReason;
-import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.wire.AbortLabel;
 import io.assent.protocol.wire.HeaderValues;
 import java.net.URI;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,15 +25,17 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
-import org.springframework.transaction.TransactionTimedOutException;
 import org.springframework.util.Assert;
 
 /**
- * A call in a transaction. It adds the propagation headers, records the branches that the response names, and aborts the
- * transaction if the application may have seen another result than the one that would commit. {@link Resend} decides
- * whether a request that has done no work is sent again.
+ * An outgoing request in a transaction. It sends the transaction's headers, and <i>counts</i> the branches that the
+ * response lists in {@code Assent-Branch}, which makes them part of the commit request. It aborts the transaction if
+ * the application may have seen another result than the one that would commit. {@link Resend} decides whether a request
+ * that has done no work is sent again.
  *
- * <p>The HTTP client may follow redirects. If that hides a response with work, the transaction aborts (rules L8 and L9).
+ * <p>A response can also get lost unnoticed, as when the HTTP client follows a redirect. Two later checks catch that: a
+ * branch votes NO if it has executed more calls than were counted (rule L8), and the coordinator rejects a commit that
+ * omits an enlisted branch (rule L9).
  *
  * <p>The methods run one after another, though with a {@code WebClient} on different threads. Only its cancellation is
  * concurrent: it calls {@link #onFailure} and {@link #close} in any phase. The monitor orders it before or after the
@@ -70,7 +70,8 @@ final class TransactionCall extends OutgoingCall {
      *
      * @param path its {@link CallPath}
      * @param optional whether the transaction can continue if the call fails
-     * @param expectsHeader whether earlier responses on this path have named branches
+     * @param expectsHeader whether earlier responses on this path have named branches, as {@link WritingPaths}
+     *     remembers
      */
     private record SentRequest(String path, boolean optional, boolean expectsHeader) {
         static final SentRequest NONE = new SentRequest("", false, false);
@@ -87,11 +88,17 @@ final class TransactionCall extends OutgoingCall {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final String host;
     private final @Nullable String template;
+    private final TransactionHeaders requestHeaders;
     private final Resend resend;
     private volatile Phase phase = Phase.NOT_SENT;
     private volatile SentRequest request = SentRequest.NONE;
 
-    /** The transaction of a call, and the call's registration with it. */
+    /**
+     * The transaction of a call.
+     *
+     * @param carried set if a circuit breaker has passed the transaction to the calling thread
+     * @param inFlight the call's registration with the transaction, which {@link TransactionCall#close} ends
+     */
     record Origin(
             TransactionContext context, @Nullable CarriedTransaction carried, TransactionContext.Scope inFlight) {}
 
@@ -110,6 +117,7 @@ final class TransactionCall extends OutgoingCall {
         this.inFlight = origin.inFlight();
         this.host = host();
         this.template = template;
+        this.requestHeaders = new TransactionHeaders(propagator, context, host);
         this.resend = new Resend(propagator, context, uri);
     }
 
@@ -128,55 +136,24 @@ final class TransactionCall extends OutgoingCall {
     void beforeSend(HttpHeaders headers) {
         Assert.state(!phase.isCounted(), "A call that has done work must not be sent again");
         super.beforeSend(headers);
-        addHeaders(headers);
-        // Without Assent-Undo, the service may keep a failed call's work, such as a recorded decline.
-        boolean optional = HeaderValues.TRUE.equals(headers.getFirst(Headers.OPTIONAL))
-                && HeaderValues.TRUE.equals(headers.getFirst(Headers.UNDO));
+        requestHeaders.describeTransaction(headers);
         String path = CallPath.of(method, uri(), template);
-        request = new SentRequest(path, optional, propagator.paths().contains(path));
-        // Asks for Assent-Branch with an end marker in every response. Earlier releases expect this value.
-        headers.set(Headers.PATH, "unproven");
-        // Lets the called service enlist while it works.
-        setOrRemove(
-                headers,
-                Headers.REQUIRED,
-                needsResponse() && (context.isInitiated() || state.incoming().isRequired()) ? HeaderValues.TRUE : "");
+        request = new SentRequest(path, isOptional(headers), propagator.paths().contains(path));
+        requestHeaders.describeExpectations(headers, needsResponse() && transactionNeedsThisService());
         state.outgoing().requestSent();
         phase = Phase.AWAITING_RESPONSE;
     }
 
-    private void addHeaders(HttpHeaders headers) {
-        TransactionId transaction = context.idIfBegun().orElseGet(context::id);
-        Duration left = context.timeLeft().truncatedTo(ChronoUnit.MILLIS);
-        if (left.isZero()) {
-            state.setRollbackOnly(new AbortReason(
-                    AbortReason.Code.TIMEOUT,
-                    null,
-                    "the transaction timed out before a call to " + host + " was sent"));
-            throw new TransactionTimedOutException(
-                    "Transaction " + transaction + " has timed out. The call to " + host + " was not sent.");
-        }
-        headers.set(Headers.TRANSACTION, transaction.toString());
-        headers.set(Headers.PROTOCOL, context.protocol().name());
-        headers.set(Headers.COORDINATOR, propagator.coordinators());
-        headers.set(Headers.TIMEOUT, left.toString());
-        if (!context.protocol().allowsShortcuts() || !propagator.acceptsVotes()) {
-            headers.remove(Headers.PREPARE);
-        }
-        headers.set(Headers.RESEND, HeaderValues.TRUE);
-        // The called service may pass the transaction on to any of the branches.
-        String live = BranchField.writeLive(state.live());
-        // The list is also empty if it exceeds its limit. Then only this host's branches are sent.
-        setOrRemove(headers, Headers.BRANCHES, live.isEmpty() ? BranchField.writeLive(state.liveAt(host)) : live);
-        setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(state.waiting()));
+    /**
+     * Requires both headers. Without the second, the service may keep a failed call's work, such as a recorded decline.
+     */
+    private static boolean isOptional(HttpHeaders headers) {
+        return HeaderValues.TRUE.equals(headers.getFirst(Headers.OPTIONAL))
+                && HeaderValues.TRUE.equals(headers.getFirst(Headers.UNDO));
     }
 
-    private static void setOrRemove(HttpHeaders headers, String name, String value) {
-        if (value.isEmpty()) {
-            headers.remove(name);
-        } else {
-            headers.set(name, value);
-        }
+    private boolean transactionNeedsThisService() {
+        return context.isInitiated() || state.incoming().isRequired();
     }
 
     /** Returns whether this service's work cannot commit without the response to this call. */
@@ -246,10 +223,8 @@ final class TransactionCall extends OutgoingCall {
             onReplayedResponse(header);
             return ResponseHandling.PASS_ON;
         }
-        boolean wrote = header != null && reportsWrite(header);
-        String writtenHost = wrote && isSuccess(status) ? host : null;
-        if (carried != null && !carried.accepts(writtenHost)) {
-            state.outgoing().lostResponse(request.path()); // A circuit breaker has given up on the call.
+        if (!offerToCircuitBreaker(header, status)) {
+            state.outgoing().lostResponse(request.path());
             return ResponseHandling.PASS_ON;
         }
         if (header != null) {
@@ -258,6 +233,15 @@ final class TransactionCall extends OutgoingCall {
             onMissingHeader(status);
         }
         return resend.onResponse(status, headers);
+    }
+
+    /**
+     * Returns false if a circuit breaker has given up on the call, whose work must then not commit. Otherwise it
+     * reports a successful write, so that the transaction aborts if the circuit breaker gives up later.
+     */
+    private boolean offerToCircuitBreaker(BranchField.@Nullable Answer header, int status) {
+        boolean wrote = header != null && reportsWrite(header) && isSuccess(status);
+        return carried == null || carried.accepts(wrote ? host : null);
     }
 
     private static boolean isSuccess(int status) {
@@ -274,14 +258,14 @@ final class TransactionCall extends OutgoingCall {
 
     /** Makes the work that a response reports part of the transaction. */
     private void count(BranchField.Answer header, int status) {
-        recordBranches(header, status);
+        abortIfVotedNo(header, status);
+        state.answered(host, header.members());
+        abortIfStatusContradictsUndo(header, status);
         rememberPath(header);
-        // After a redirect, the response to a write can be that of a query.
+        // A write is never confirmed as unchanged, because after a redirect its response can be that of a query.
         if (header.unchanged() && !mayWrite()) {
-            state.outgoing()
-                    .confirmUnchanged(header.members().stream()
-                            .mapToInt(BranchMember::seen)
-                            .sum());
+            int reports = header.members().stream().mapToInt(BranchMember::seen).sum();
+            state.outgoing().confirmUnchanged(reports);
         }
         if (reportsWrite(header)) {
             phase = Phase.COUNTED_WRITE;
@@ -291,22 +275,25 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    private void recordBranches(BranchField.Answer header, int status) {
+    private void abortIfVotedNo(BranchField.Answer header, int status) {
         boolean failed = HttpStatusCode.valueOf(status).isError();
         AbortReason refusal = header.refusal();
         if (refusal != null) {
             String service = Objects.requireNonNullElse(refusal.branch(), host);
-            state.outgoing()
-                    .abort(
-                            failed && !request.optional() ? withRemedy(refusal) : refusal,
-                            new AbortLabel(
-                                    service,
-                                    failed
-                                            ? String.valueOf(status)
-                                            : refusal.code().name()));
+            AbortReason reason = failed && !request.optional() ? withRemedy(refusal) : refusal;
+            String failure = failed ? String.valueOf(status) : refusal.code().name();
+            state.outgoing().abort(reason, new AbortLabel(service, failure));
         }
-        state.answered(host, header.members());
-        if (failed && request.optional() && reportsWork(header) && mayWrite() && header.optional() == null) {
+    }
+
+    /**
+     * The application learns from the status whether the work of an optional call exists. The transaction must not
+     * commit work that it believes to be undone, or miss work that it believes to exist.
+     */
+    private void abortIfStatusContradictsUndo(BranchField.Answer header, int status) {
+        boolean failed = HttpStatusCode.valueOf(status).isError();
+        boolean ignoredUndo = request.optional() && reportsWork(header) && mayWrite() && header.optional() == null;
+        if (failed && ignoredUndo) {
             abort(
                     AbortReason.Code.INITIATOR,
                     String.valueOf(status),
@@ -363,7 +350,10 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    /** Only a service that sends the end marker also responds with the header if a call uses no branch. */
+    /**
+     * Decides whether later responses on this path must have the header. That can be expected only of a service that
+     * ends its list with the marker {@code end}, because others omit the header if a call uses no branch.
+     */
     private void rememberPath(BranchField.Answer header) {
         if (!header.ended()) {
             propagator.paths().remove(request.path());
@@ -372,6 +362,10 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
+    /**
+     * Handles a response without {@code Assent-Branch}. After status 502 or 504, a gateway has lost the real response.
+     * A success on a path that used to have the header may mean that the request has lost its transaction on the way.
+     */
     private void onMissingHeader(int status) {
         if (status == HttpStatus.BAD_GATEWAY.value() || status == HttpStatus.GATEWAY_TIMEOUT.value()) {
             state.outgoing().lostResponse(request.path());
@@ -388,7 +382,9 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    /** If the branch with the earlier work is gone, the transaction must not commit, whatever the application does (L8). */
+    /**
+     * Aborts if the service has lost its branch, because a retry in a new branch would commit without the earlier work.
+     */
     @Override
     ErrorHandling onProblem(byte[] body, HttpHeaders sent) {
         ReceivedProblem problem = ReceivedProblem.read(body, uri());
@@ -408,6 +404,11 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
+    /**
+     * Marks the transaction rollback-only.
+     *
+     * @param failure the status or a few words, for the label that names the failed call
+     */
     private void abort(AbortReason.Code code, String failure, String message) {
         state.outgoing().abort(new AbortReason(code, null, message), label(failure));
     }

@@ -11,7 +11,9 @@ import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
 import org.springframework.http.HttpHeaders;
 import org.springframework.web.reactive.function.client.ClientRequest;
@@ -26,10 +28,11 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
- * Propagates the current transaction and saga in calls of a {@code WebClient}.
+ * Propagates the current transaction and saga in calls of a {@code WebClient}. It only adapts that client to an {@link
+ * OutgoingCall}, which has the rules.
  *
- * <p>Later calls of a reactive chain start on an event loop, where neither is bound. A Reactor hook therefore copies them
- * into the context of every subscription that starts inside one, as Spring Security does for the authentication.
+ * <p>Later calls of a reactive chain start on an event loop, whose thread has neither. A Reactor hook therefore copies
+ * both from the subscribing thread into the subscription's context, as Spring Security does for the authentication.
  */
 public final class WebClientPropagation implements ExchangeFilterFunction, AutoCloseable {
 
@@ -71,12 +74,11 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
                     request.headers(),
                     request.attribute(TEMPLATE).map(String::valueOf).orElse(null));
             Mono<ClientResponse> response = send(call, request, next);
-            // Beginning the transaction blocks.
-            boolean mayBlock =
-                    transaction == null || transaction.idIfBegun().isPresent() || !Schedulers.isInNonBlockingThread();
-            // These run before the subscriber continues, which may retry the call or be the method that commits.
-            return (mayBlock ? response : response.subscribeOn(Schedulers.boundedElastic()))
-                    .doOnCancel(() -> {
+            if (wouldBlockEventLoop(transaction)) {
+                response = response.subscribeOn(Schedulers.boundedElastic());
+            }
+            // Unlike doFinally, these run before the subscriber continues, which may retry the call or commit.
+            return response.doOnCancel(() -> {
                         call.onFailure(new CancellationException("the call was cancelled or timed out"));
                         call.close();
                     })
@@ -84,6 +86,12 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         });
     }
 
+    /** The first call of a transaction begins it, which may wait for a coordinator. */
+    private static boolean wouldBlockEventLoop(@Nullable TransactionContext transaction) {
+        return transaction != null && transaction.idIfBegun().isEmpty() && Schedulers.isInNonBlockingThread();
+    }
+
+    /** Sends the request, and again for as long as the call asks for it, which an empty {@code Optional} signals. */
     private static Mono<ClientResponse> send(OutgoingCall call, ClientRequest request, ExchangeFunction next) {
         Mono<ClientResponse> again = Mono.defer(() -> send(call, request, next).delaySubscription(call.pause()));
         return Mono.defer(() -> next.exchange(prepare(call, request)))
@@ -134,23 +142,31 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         return sent;
     }
 
-    /** Reports an incomplete body to the call. A failure to decode it abandons the chain's {@link SubscriptionTask}. */
+    /**
+     * Runs the action if the body breaks off. A failure to decode it is not seen here, but by the chain's {@link
+     * SubscriptionTask}.
+     */
     private static ClientResponse observeBody(ClientResponse response, Runnable onFailure) {
-        AtomicBoolean received = new AtomicBoolean();
         AtomicBoolean subscribed = new AtomicBoolean();
-        // Spring subscribes again to release a body, and cancels at the first buffer of one that it skips.
+        // Only the first subscription counts, because Spring subscribes again to release the body.
         return response.mutate()
-                .body(body -> Flux.defer(() -> subscribed.getAndSet(true)
-                        ? body
-                        : body.doOnNext(buffer -> received.set(true))
-                                .doOnError(failure -> onFailure.run())
-                                .doOnComplete(() -> received.set(true))
-                                .doOnCancel(() -> {
-                                    if (!received.get()) {
-                                        onFailure.run();
-                                    }
-                                })))
+                .body(body -> Flux.defer(() -> subscribed.getAndSet(true) ? body : reportingFailure(body, onFailure)))
                 .build();
+    }
+
+    /**
+     * A cancellation is a failure only before the first buffer, because Spring skips a body by cancelling after that.
+     */
+    private static Flux<DataBuffer> reportingFailure(Flux<DataBuffer> body, Runnable onFailure) {
+        AtomicBoolean received = new AtomicBoolean();
+        return body.doOnNext(buffer -> received.set(true))
+                .doOnError(failure -> onFailure.run())
+                .doOnComplete(() -> received.set(true))
+                .doOnCancel(() -> {
+                    if (!received.get()) {
+                        onFailure.run();
+                    }
+                });
     }
 
     private static ClientResponse withBody(ClientResponse response, byte[] body) {

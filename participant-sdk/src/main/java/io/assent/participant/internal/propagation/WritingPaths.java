@@ -9,9 +9,9 @@ import java.util.Optional;
 /**
  * Remembers the paths on which a write has used the branch of a service that always sends {@code Assent-Branch}.
  *
- * <p>A gateway that starts to remove the request's headers makes a route with {@code outside = LOCAL} commit on its own.
- * That service sees no transaction and enlists nothing, so only the caller can notice the missing header. This class is
- * thread-safe.
+ * <p>A gateway that starts to remove the request's headers makes a route with {@code outside = LOCAL} commit on its
+ * own. That service sees no transaction and enlists nothing, so only the caller can notice the missing header. This
+ * class is thread-safe.
  */
 final class WritingPaths {
 
@@ -28,7 +28,11 @@ final class WritingPaths {
         }
     };
 
-    /** A removed path is not added again during the pause, because a service without the SDK may share it. */
+    /**
+     * Creates an instance.
+     *
+     * @param pause how long a removed path is not added again, because a service without the SDK may share it
+     */
     WritingPaths(Duration pause) {
         this.pause = pause;
     }

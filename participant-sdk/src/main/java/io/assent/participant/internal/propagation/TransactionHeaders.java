@@ -1,0 +1,87 @@
+package io.assent.participant.internal.propagation;
+
+import io.assent.participant.BranchField;
+import io.assent.participant.ContextState;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.wire.HeaderValues;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import org.springframework.http.HttpHeaders;
+import org.springframework.transaction.TransactionTimedOutException;
+
+/** Writes the headers with which a {@link TransactionCall} carries its transaction to the called service. */
+final class TransactionHeaders {
+
+    private final Propagator propagator;
+    private final TransactionContext context;
+    private final ContextState state;
+    private final String host;
+
+    TransactionHeaders(Propagator propagator, TransactionContext context, String host) {
+        this.propagator = propagator;
+        this.context = context;
+        this.state = ContextState.of(context);
+        this.host = host;
+    }
+
+    /**
+     * Describes the transaction and its known branches. This begins the transaction if necessary.
+     *
+     * @throws TransactionTimedOutException if its time is up, so that the request must not be sent
+     */
+    void describeTransaction(HttpHeaders headers) {
+        TransactionId transaction = context.idIfBegun().orElseGet(context::id);
+        Duration left = context.timeLeft().truncatedTo(ChronoUnit.MILLIS);
+        if (left.isZero()) {
+            state.setRollbackOnly(new AbortReason(
+                    AbortReason.Code.TIMEOUT,
+                    null,
+                    "the transaction timed out before a call to " + host + " was sent"));
+            throw new TransactionTimedOutException(
+                    "Transaction " + transaction + " has timed out. The call to " + host + " was not sent.");
+        }
+        headers.set(Headers.TRANSACTION, transaction.toString());
+        headers.set(Headers.PROTOCOL, context.protocol().name());
+        headers.set(Headers.COORDINATOR, propagator.coordinators());
+        headers.set(Headers.TIMEOUT, left.toString());
+        boolean mayVoteInResponse = context.protocol().allowsShortcuts() && propagator.acceptsVotes();
+        if (!mayVoteInResponse) {
+            headers.remove(Headers.PREPARE);
+        }
+        headers.set(Headers.RESEND, HeaderValues.TRUE);
+        setOrRemove(headers, Headers.BRANCHES, knownBranches());
+        setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(state.waiting()));
+    }
+
+    /**
+     * Lists all known branches, because the called service may pass the transaction on to any of them. If that list
+     * exceeds its limit, it is written as empty, and only this host's branches are sent.
+     */
+    private String knownBranches() {
+        String all = BranchField.writeLive(state.live());
+        return all.isEmpty() ? BranchField.writeLive(state.liveAt(host)) : all;
+    }
+
+    /**
+     * Says what the caller expects of the response.
+     *
+     * @param required whether the transaction cannot commit without it. The called service may then enlist its branch
+     *     while it works, instead of afterwards
+     */
+    void describeExpectations(HttpHeaders headers, boolean required) {
+        // Asks for Assent-Branch with an end marker in every response. Earlier releases expect this value.
+        headers.set(Headers.PATH, "unproven");
+        setOrRemove(headers, Headers.REQUIRED, required ? HeaderValues.TRUE : "");
+    }
+
+    private static void setOrRemove(HttpHeaders headers, String name, String value) {
+        if (value.isEmpty()) {
+            headers.remove(name);
+        } else {
+            headers.set(name, value);
+        }
+    }
+}
