@@ -74,7 +74,7 @@ final class CatalogLeader {
     private final Map<Integer, Long> leaderMovedAt = new HashMap<>();
     private Survey previous = NO_REPORTS;
     private long previousAt = System.nanoTime();
-    private long roundEpoch;
+    private long distributedEpoch;
 
     CatalogLeader(ClusterLayout layout, Logs logs, CatalogClient client, LedGroups local) {
         this.layout = layout;
@@ -201,25 +201,43 @@ final class CatalogLeader {
             obstacle = null;
             return;
         }
-        boolean idle = Planner.isSettled(catalog) && catalog.epoch() == roundEpoch;
-        if (idle && System.nanoTime() - previousAt < IDLE_INTERVAL_NANOS) {
-            return;
+        if (isRoundDue(catalog)) {
+            distribute(catalog);
+            obstacle = Planner.obstacle(catalog, previous).orElse(null);
+            storeNextStep(log, catalog);
         }
-        if (System.nanoTime() - previousAt > MAX_SURVEY_AGE_NANOS || !previous.confirms(catalog)) {
+    }
+
+    /** A settled catalog that has been distributed needs only an occasional round. */
+    private boolean isRoundDue(Catalog catalog) {
+        boolean idle = Planner.isSettled(catalog) && catalog.epoch() == distributedEpoch;
+        return !idle || surveyAgeNanos() >= IDLE_INTERVAL_NANOS;
+    }
+
+    /** Sends the catalog to the nodes. Once a recent survey confirms it, permits the groups' leaders to act on it. */
+    private void distribute(Catalog catalog) {
+        if (surveyAgeNanos() > MAX_SURVEY_AGE_NANOS || !previous.confirms(catalog)) {
             exchange(catalog, false);
         }
         if (previous.confirms(catalog)) {
             exchange(catalog, true);
         }
-        if (previous.confirms(catalog) || !previous.silent(catalog).isEmpty()) {
-            roundEpoch = catalog.epoch();
+        // A node that does not respond must not keep the rounds running at their full rate.
+        boolean someNodeIsSilent = !previous.silent(catalog).isEmpty();
+        if (previous.confirms(catalog) || someNodeIsSilent) {
+            distributedEpoch = catalog.epoch();
         }
-        obstacle = Planner.obstacle(catalog, previous).orElse(null);
-        updateSelf(catalog).or(() -> Planner.next(catalog, previous)).ifPresent(next -> {
-            if (store(log, next)) {
-                logStep(catalog, next);
-            }
-        });
+    }
+
+    private long surveyAgeNanos() {
+        return System.nanoTime() - previousAt;
+    }
+
+    private void storeNextStep(Log log, Catalog catalog) {
+        Optional<Catalog> next = updateSelf(catalog).or(() -> Planner.next(catalog, previous));
+        if (next.isPresent() && store(log, next.get())) {
+            logStep(catalog, next.get());
+        }
     }
 
     /** Updates this node's entry. It cannot register through other nodes, which know only its previous URL. */
