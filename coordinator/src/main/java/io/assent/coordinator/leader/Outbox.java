@@ -62,7 +62,10 @@ final class Outbox implements Delivery.Listener {
                 .add(new Delivery.Outbound(address, message));
     }
 
-    /** A holder cannot stand in for its resolver. */
+    /**
+     * Returns the address for a member's vote and outcome. A {@linkplain HeldBranches held branch} gets no fallback,
+     * because that field names its holder, which can only prepare or discard the branch and never commits it.
+     */
     static Delivery.Address addressOf(Member member) {
         String fallback = HeldBranches.holderOf(member) == null ? member.fallbackEndpoint() : null;
         return new Delivery.Address(member.participant(), member.endpoint(), fallback);
