@@ -139,7 +139,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
                 pendingReply = branches.receive(message);
             }
         } catch (RuntimeException e) {
-            LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
+            logFailure(message, e);
         } finally {
             permits.release();
         }
@@ -170,9 +170,18 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         try {
             return commitGate.review(acknowledgement);
         } catch (RuntimeException e) {
-            LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
+            logFailure(message, e);
             return Optional.empty();
         }
+    }
+
+    /** Omits the message's fields, which in a PREPARE include the proof that authorizes a vote. */
+    private static void logFailure(Message message, RuntimeException failure) {
+        LOG.error(
+                "Failed to process a message. The sender will retry it: type={} transaction={}",
+                message.getClass().getSimpleName(),
+                message.transaction(),
+                failure);
     }
 
     /** Under Paxos Commit, also sends a YES vote directly to the acceptors, and says so in the reply. */

@@ -6,6 +6,7 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchAction;
 import io.assent.protocol.participant.ParticipantBranch;
+import io.assent.transport.RemoteText;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -25,6 +26,9 @@ final class RecentAborts {
     private static final int MAX_ENTRIES = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecentAborts.class);
+
+    private static final int MAX_LOGGED_LENGTH = 2_000;
+
     private final Map<TransactionId, Entry> entries = new LinkedHashMap<>();
 
     private static final class Entry {
@@ -62,7 +66,7 @@ final class RecentAborts {
                     "A branch will not commit: transaction={} participant={} reason={}",
                     branch.transaction(),
                     branch.participant(),
-                    replyReason);
+                    RemoteText.singleLine(String.valueOf(replyReason), MAX_LOGGED_LENGTH));
         }
     }
 

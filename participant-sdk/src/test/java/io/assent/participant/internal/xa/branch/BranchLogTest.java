@@ -106,6 +106,20 @@ class BranchLogTest {
     }
 
     @Test
+    void reasonForAVoteOfNoIsLoggedOnOneLine(CapturedOutput output) {
+        Member member = work(bank);
+        bank.call(
+                transaction,
+                () -> bank.work().branch(() -> {
+                    throw new IllegalStateException("no funds\nsecond line");
+                }));
+
+        send(bank, prepare(transaction, member));
+
+        assertThat(output.getAll()).contains("no funds second line").doesNotContain("\nsecond line");
+    }
+
+    @Test
     void branchLeftPreparedAtShutdownLogsItsRecovery(CapturedOutput output, @TempDir Path folder) {
         try (Bank first = Bank.start(coordinator, folder, DEBUG)) {
             send(first, prepare(transaction, work(first)));
