@@ -45,19 +45,22 @@ public final class BranchAwareCache extends EnabledCaching {
     @Override
     @SuppressWarnings("deprecation") // Hibernate's persisters obtain their access in no other way.
     public @Nullable EntityDataAccess getEntityRegionAccess(NavigableRole role) {
-        return GuardedAccess.of(EntityDataAccess.class, super.getEntityRegionAccess(role), guard);
+        EntityDataAccess access = super.getEntityRegionAccess(role);
+        return access == null ? null : new GuardedAccess.ForEntity(access, guard);
     }
 
     @Override
     @SuppressWarnings("deprecation")
     public @Nullable NaturalIdDataAccess getNaturalIdCacheRegionAccessStrategy(NavigableRole role) {
-        return GuardedAccess.of(NaturalIdDataAccess.class, super.getNaturalIdCacheRegionAccessStrategy(role), guard);
+        NaturalIdDataAccess access = super.getNaturalIdCacheRegionAccessStrategy(role);
+        return access == null ? null : new GuardedAccess.ForNaturalId(access, guard);
     }
 
     @Override
     @SuppressWarnings("deprecation")
     public @Nullable CollectionDataAccess getCollectionRegionAccess(NavigableRole role) {
-        return GuardedAccess.of(CollectionDataAccess.class, super.getCollectionRegionAccess(role), guard);
+        CollectionDataAccess access = super.getCollectionRegionAccess(role);
+        return access == null ? null : new GuardedAccess.ForCollection(access, guard);
     }
 
     @Override

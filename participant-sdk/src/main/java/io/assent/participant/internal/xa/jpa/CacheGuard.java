@@ -44,6 +44,13 @@ final class CacheGuard {
         return changes.isPresent();
     }
 
+    /** Runs an invalidation at the outcome if this thread writes in a branch, and otherwise now. */
+    void runAtOutcome(Runnable invalidation) {
+        if (!defer(invalidation)) {
+            invalidation.run();
+        }
+    }
+
     private Optional<CacheChanges> changes() {
         UnitOfWorkTracker tracker = units;
         return tracker == null ? Optional.empty() : tracker.cacheChanges();

@@ -1,94 +1,235 @@
 package io.assent.participant.internal.xa.jpa;
 
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
-import java.util.function.Supplier;
+import org.hibernate.cache.spi.DomainDataRegion;
 import org.hibernate.cache.spi.access.AccessType;
 import org.hibernate.cache.spi.access.CachedDomainDataAccess;
+import org.hibernate.cache.spi.access.CollectionDataAccess;
 import org.hibernate.cache.spi.access.EntityDataAccess;
+import org.hibernate.cache.spi.access.NaturalIdDataAccess;
 import org.hibernate.cache.spi.access.SoftLock;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ReflectionUtils;
 
-/**
- * Applies the rules of {@link BranchAwareCache} to the entries of one entity, natural ID or collection. The three
- * interfaces name their methods alike. Those that read or write an entry take the session and then the key.
- */
-record GuardedAccess(CachedDomainDataAccess target, CacheGuard guard) implements InvocationHandler {
+/** Applies the rules of {@link BranchAwareCache} to the entries of one entity, natural ID or collection. */
+abstract class GuardedAccess<T extends CachedDomainDataAccess> implements CachedDomainDataAccess {
 
     /** Identifies one entry among a branch's changes. The target itself stands for all of its entries. */
     private record Entry(CachedDomainDataAccess target, Object key) {}
 
-    /** Returns a guarded view of the access, or null if there is none. */
-    static <T extends CachedDomainDataAccess> @Nullable T of(Class<T> type, @Nullable T target, CacheGuard guard) {
-        if (target == null) {
-            return null;
-        }
-        InvocationHandler handler = new GuardedAccess(target, guard);
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    final T target;
+    private final CacheGuard guard;
+
+    GuardedAccess(T target, CacheGuard guard) {
+        this.target = target;
+        this.guard = guard;
     }
 
-    @Override
-    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) {
-        Supplier<@Nullable Object> call = () -> ReflectionUtils.invokeMethod(method, target, arguments);
-        Runnable invalidation = () -> ReflectionUtils.invokeMethod(method, target, arguments);
-        return switch (method.getName()) {
-            case "get" -> guard.isChanged(target) || guard.isChanged(entry(arguments[1])) ? null : call.get();
-            case "putFromLoad" -> guard.mayPutLoaded() ? call.get() : false;
-            case "insert", "afterInsert" -> guard.recordChange(entry(arguments[1])) ? false : call.get();
-            case "update" -> rejectsUpdates(method) || !removeInBranch(arguments) ? call.get() : false;
-            case "afterUpdate" -> deferUnlock(arguments) ? false : call.get();
-            case "lockItem" -> recordAndCall(entry(arguments[1]), call);
-            case "lockRegion" -> recordAndCall(target, call);
-            case "unlockItem", "unlockRegion" -> guard.defer(invalidation) ? null : call.get();
-            case "remove" -> removeNowAndAtOutcome(entry(arguments[1]), invalidation);
-            case "evict" -> removeNowAndAtOutcome(entry(arguments[0]), invalidation);
-            case "evictAll" -> removeNowAndAtOutcome(target, invalidation);
-            case "equals" -> proxy == arguments[0];
-            // The rest changes nothing, except removeAll, which Hibernate calls between lockRegion and unlockRegion.
-            default -> call.get();
-        };
-    }
-
-    private Entry entry(Object key) {
-        return new Entry(target, key);
-    }
-
-    private @Nullable Object recordAndCall(Object part, Supplier<@Nullable Object> call) {
-        guard.recordChange(part);
-        return call.get();
-    }
-
-    /** A read-only entity cache rejects an update, as it does in a local transaction. */
-    private boolean rejectsUpdates(Method update) {
-        return update.getDeclaringClass() == EntityDataAccess.class && target.getAccessType() == AccessType.READ_ONLY;
+    /** Records a change of the entry if this thread writes in a branch, and returns whether it does. */
+    final boolean recordChange(Object key) {
+        return guard.recordChange(new Entry(target, key));
     }
 
     /** Removes the entry if this thread writes in a branch, and returns whether it does. */
-    private boolean removeInBranch(Object[] arguments) {
-        SharedSessionContractImplementor session = (SharedSessionContractImplementor) arguments[0];
-        Object key = arguments[1];
-        boolean inBranch = guard.recordChange(entry(key));
+    final boolean removeInBranch(SharedSessionContractImplementor session, Object key) {
+        boolean inBranch = recordChange(key);
         if (inBranch) {
-            removeNowAndAtOutcome(entry(key), () -> target.remove(session, key));
+            remove(session, key);
         }
         return inBranch;
     }
 
     /** Unlocks the entry at the outcome if this thread writes in a branch, and returns whether it does. */
-    private boolean deferUnlock(Object[] arguments) {
-        SharedSessionContractImplementor session = (SharedSessionContractImplementor) arguments[0];
-        SoftLock lock = (SoftLock) arguments[arguments.length - 1];
-        return guard.defer(() -> target.unlockItem(session, arguments[1], lock));
+    final boolean deferUnlock(SharedSessionContractImplementor session, Object key, @Nullable SoftLock lock) {
+        return guard.defer(() -> target.unlockItem(session, key, lock));
     }
 
     /** Another request can cache the old value again until the branch commits, so the removal is then repeated. */
-    private @Nullable Void removeNowAndAtOutcome(Object part, Runnable removal) {
+    private void removeNowAndAtOutcome(Object part, Runnable removal) {
         guard.recordChange(part);
         guard.defer(removal);
         removal.run();
-        return null;
+    }
+
+    @Override
+    public DomainDataRegion getRegion() {
+        return target.getRegion();
+    }
+
+    @Override
+    public AccessType getAccessType() {
+        return target.getAccessType();
+    }
+
+    @Override
+    public boolean contains(Object key) {
+        return target.contains(key);
+    }
+
+    @Override
+    public @Nullable Object get(SharedSessionContractImplementor session, Object key) {
+        return guard.isChanged(target) || guard.isChanged(new Entry(target, key)) ? null : target.get(session, key);
+    }
+
+    @Override
+    public boolean putFromLoad(SharedSessionContractImplementor session, Object key, Object value, Object version) {
+        return guard.mayPutLoaded() && target.putFromLoad(session, key, value, version);
+    }
+
+    @Override
+    public boolean putFromLoad(
+            SharedSessionContractImplementor session, Object key, Object value, Object version, boolean minimalPut) {
+        return guard.mayPutLoaded() && target.putFromLoad(session, key, value, version, minimalPut);
+    }
+
+    @Override
+    public SoftLock lockItem(SharedSessionContractImplementor session, Object key, Object version) {
+        recordChange(key);
+        return target.lockItem(session, key, version);
+    }
+
+    @Override
+    public void unlockItem(SharedSessionContractImplementor session, Object key, SoftLock lock) {
+        guard.runAtOutcome(() -> target.unlockItem(session, key, lock));
+    }
+
+    @Override
+    public SoftLock lockRegion() {
+        guard.recordChange(target);
+        return target.lockRegion();
+    }
+
+    @Override
+    public void unlockRegion(SoftLock lock) {
+        guard.runAtOutcome(() -> target.unlockRegion(lock));
+    }
+
+    @Override
+    public void remove(SharedSessionContractImplementor session, Object key) {
+        removeNowAndAtOutcome(new Entry(target, key), () -> target.remove(session, key));
+    }
+
+    /** Hibernate calls this method between {@link #lockRegion} and {@link #unlockRegion}. */
+    @Override
+    public void removeAll(SharedSessionContractImplementor session) {
+        target.removeAll(session);
+    }
+
+    @Override
+    public void evict(Object key) {
+        removeNowAndAtOutcome(new Entry(target, key), () -> target.evict(key));
+    }
+
+    @Override
+    public void evictAll() {
+        removeNowAndAtOutcome(target, target::evictAll);
+    }
+
+    /** The access to an entity hierarchy. */
+    static final class ForEntity extends GuardedAccess<EntityDataAccess> implements EntityDataAccess {
+
+        ForEntity(EntityDataAccess target, CacheGuard guard) {
+            super(target, guard);
+        }
+
+        @Override
+        public Object generateCacheKey(
+                Object id, EntityPersister persister, SessionFactoryImplementor factory, String tenant) {
+            return target.generateCacheKey(id, persister, factory, tenant);
+        }
+
+        @Override
+        public Object getCacheKeyId(Object key) {
+            return target.getCacheKeyId(key);
+        }
+
+        @Override
+        public boolean insert(SharedSessionContractImplementor session, Object key, Object value, Object version) {
+            return !recordChange(key) && target.insert(session, key, value, version);
+        }
+
+        @Override
+        public boolean afterInsert(SharedSessionContractImplementor session, Object key, Object value, Object version) {
+            return !recordChange(key) && target.afterInsert(session, key, value, version);
+        }
+
+        @Override
+        public boolean update(
+                SharedSessionContractImplementor session, Object key, Object value, Object version, Object previous) {
+            // A read-only cache rejects the update, as it does in a local transaction.
+            return (getAccessType() == AccessType.READ_ONLY || !removeInBranch(session, key))
+                    && target.update(session, key, value, version, previous);
+        }
+
+        @Override
+        public boolean afterUpdate(
+                SharedSessionContractImplementor session,
+                Object key,
+                Object value,
+                Object version,
+                Object previous,
+                SoftLock lock) {
+            return !deferUnlock(session, key, lock) && target.afterUpdate(session, key, value, version, previous, lock);
+        }
+    }
+
+    /** The access to the natural IDs of an entity hierarchy. */
+    static final class ForNaturalId extends GuardedAccess<NaturalIdDataAccess> implements NaturalIdDataAccess {
+
+        ForNaturalId(NaturalIdDataAccess target, CacheGuard guard) {
+            super(target, guard);
+        }
+
+        @Override
+        public Object generateCacheKey(
+                Object values, EntityPersister persister, SharedSessionContractImplementor session) {
+            return target.generateCacheKey(values, persister, session);
+        }
+
+        @Override
+        public Object getNaturalIdValues(Object key) {
+            return target.getNaturalIdValues(key);
+        }
+
+        @Override
+        public boolean insert(SharedSessionContractImplementor session, Object key, Object value) {
+            return !recordChange(key) && target.insert(session, key, value);
+        }
+
+        @Override
+        public boolean afterInsert(SharedSessionContractImplementor session, Object key, Object value) {
+            return !recordChange(key) && target.afterInsert(session, key, value);
+        }
+
+        @Override
+        public boolean update(SharedSessionContractImplementor session, Object key, Object value) {
+            return !removeInBranch(session, key) && target.update(session, key, value);
+        }
+
+        @Override
+        public boolean afterUpdate(SharedSessionContractImplementor session, Object key, Object value, SoftLock lock) {
+            return !deferUnlock(session, key, lock) && target.afterUpdate(session, key, value, lock);
+        }
+    }
+
+    /** The access to one collection role. Hibernate puts a collection only when it loads it. */
+    static final class ForCollection extends GuardedAccess<CollectionDataAccess> implements CollectionDataAccess {
+
+        ForCollection(CollectionDataAccess target, CacheGuard guard) {
+            super(target, guard);
+        }
+
+        @Override
+        public Object generateCacheKey(
+                Object id, CollectionPersister persister, SessionFactoryImplementor factory, String tenant) {
+            return target.generateCacheKey(id, persister, factory, tenant);
+        }
+
+        @Override
+        public Object getCacheKeyId(Object key) {
+            return target.getCacheKeyId(key);
+        }
     }
 }
