@@ -4,9 +4,7 @@ import static io.assent.participant.internal.jdbc.sql.SqlEffect.CHANGES;
 import static io.assent.participant.internal.jdbc.sql.SqlEffect.READS;
 import static io.assent.participant.internal.jdbc.sql.SqlEffect.TOUCHES_NO_ROW;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * SQL that has been tokenized once for all checks.
+ * The SQL of one JDBC call, with the facts that the SDK's checks need about it. {@link SqlScanner} reads each text once.
  *
  * @param text the SQL, which may consist of several statements
  * @param effect the effect of all statements
@@ -27,30 +25,18 @@ import java.util.regex.Pattern;
 public record SqlText(
         String text, SqlEffect effect, List<List<String>> statements, boolean callsFunctions, boolean ordinary) {
 
-    private static final Set<String> QUERIES =
-            Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC");
-    private static final Set<String> SESSION_COMMANDS =
-            Set.of("SET", "RESET", "USE", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE");
-    private static final Set<String> CHANGING = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
-    private static final Set<String> LOCKING = Set.of("UPDATE", "SHARE", "NO", "KEY");
+    /** The first words of the statements that can be {@link #ordinary}. */
     private static final Set<String> ORDINARY = Set.of("SELECT", "WITH", "INSERT", "UPDATE", "DELETE");
+
+    /** The signs of a second statement, of a changed parameter and of a named lock. */
     private static final List<String> NOT_ORDINARY = List.of(";", "set_config", "SET_CONFIG", "_lock", "_LOCK");
-
-    private static final String OTHER_TOKENS = "|--[^\\n]*+|/\\*(?!M?!).*?\\*/|\"[^\"]*+\"|`[^`]*+`"
-            + "|\\$(?<tag>(?:[A-Za-z_]\\w*+)?)\\$.*?\\$\\k<tag>\\$|(?<word>[\\p{L}_][\\p{L}\\p{N}_$]*+)|\\S";
-    private static final Pattern STANDARD = Pattern.compile("'[^']*+'" + OTHER_TOKENS, Pattern.DOTALL);
-
-    /** The syntax in which a backslash escapes a quote inside a string, as in MariaDB. */
-    private static final Pattern WITH_ESCAPES =
-            Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + OTHER_TOKENS, Pattern.DOTALL);
-
-    /** PostgreSQL's syntax, in which a backslash escapes a quote only in a string with the prefix E. */
-    private static final Pattern POSTGRES =
-            Pattern.compile("[Ee]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'" + OTHER_TOKENS, Pattern.DOTALL);
 
     private static final Pattern QUOTED_NAME = Pattern.compile("['\"][\\w.]+['\"]");
 
+    /** A query that calls PostgreSQL's {@code set_config} and reads no table. */
     private static final Pattern SETS_PARAMETER = Pattern.compile("(?is)\\s*select\\s+set_config\\b(?!.*\\bfrom\\b).*");
+
+    /** The words of statements that could prevent a later insert of the branch's row, or undo it. */
     private static final Set<String> NEEDS_BRANCH_ROW = Set.of(
             "ROLE",
             "AUTHORIZATION",
@@ -61,7 +47,6 @@ public record SqlText(
             "ABORT",
             "END",
             "PREPARE");
-    private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
 
     /** The length of the longest text that is cached. */
     static final int MAX_CACHED_LENGTH = 4096;
@@ -89,7 +74,7 @@ public record SqlText(
 
     /** Returns whether a statement certainly changes rows, unlike a procedure or a locking query. */
     public boolean writesRows() {
-        return statements.stream().anyMatch(words -> CHANGING.contains(words.getFirst()));
+        return statements.stream().anyMatch(words -> SqlScanner.CHANGING.contains(words.getFirst()));
     }
 
     /** Returns whether the text appears to do nothing but configure the session. */
@@ -99,8 +84,11 @@ public record SqlText(
     }
 
     /**
-     * Returns whether the text locks tables or only sets parameters, which on PostgreSQL takes no snapshot, and can
-     * neither prevent nor undo a later insert of the branch's row.
+     * Returns whether the text may run while the insert of the branch's row is postponed. That row later proves whether
+     * the branch has committed.
+     *
+     * <p>The text must lock tables or only set parameters, which on PostgreSQL takes no snapshot. It must also be unable
+     * to prevent the insert, as a change of role could, or to undo it.
      */
     public boolean mayPrecedeBranchRow() {
         boolean locks = statements.stream().anyMatch(words -> words.getFirst().equals("LOCK"));
@@ -119,121 +107,35 @@ public record SqlText(
      * The body of a {@code DO} block counts as code.
      */
     public String postgresCode() {
-        boolean block = statements.stream().anyMatch(words -> words.getFirst().equals("DO"));
-        return POSTGRES.matcher(text).replaceAll(match -> {
+        boolean doBlock = statements.stream().anyMatch(words -> words.getFirst().equals("DO"));
+        return SqlSyntax.POSTGRES.tokensOf(text).replaceAll(match -> {
             String token = match.group();
             String tag = match.group("tag");
-            if (block && tag != null) {
-                String body = token.substring(tag.length() + 2, token.length() - tag.length() - 2);
+            if (doBlock && tag != null) {
+                int quoteLength = tag.length() + 2; // The quote is $tag$.
+                String body = token.substring(quoteLength, token.length() - quoteLength);
                 return Matcher.quoteReplacement(tokenize(body).postgresCode());
             }
-            return token.length() == 1
-                            || match.group("word") != null
-                            || QUOTED_NAME.matcher(token).matches()
-                    ? "$0"
-                    : " ";
+            boolean isCode = token.length() == 1
+                    || match.group("word") != null
+                    || QUOTED_NAME.matcher(token).matches();
+            return isCode ? Matcher.quoteReplacement(token) : " ";
         });
     }
 
     private static SqlText tokenize(String sql) {
-        Reader reader = new Reader(STANDARD, sql);
-        SqlEffect effect = reader.read();
+        SqlScanner scanner = new SqlScanner(SqlSyntax.STANDARD, sql);
+        SqlEffect effect = scanner.scan();
         if (effect != CHANGES && sql.contains("\\'")) {
-            effect = effect.max(new Reader(WITH_ESCAPES, sql).read());
+            // Engines disagree about where such a string ends, so the stronger of both readings counts.
+            effect = effect.max(new SqlScanner(SqlSyntax.BACKSLASH_ESCAPES, sql).scan());
         }
+        List<List<String>> statements = scanner.statements();
         boolean ordinary = effect != TOUCHES_NO_ROW
-                && reader.statements.size() == 1
-                && ORDINARY.contains(reader.statements.getFirst().getFirst())
+                && statements.size() == 1
+                && ORDINARY.contains(statements.getFirst().getFirst())
                 && NOT_ORDINARY.stream().noneMatch(sql::contains);
-        boolean callsFunctions = effect != CHANGES && ReadOnlySession.isNeededFor(sql);
-        return new SqlText(sql, effect, reader.statements, callsFunctions, ordinary);
-    }
-
-    /** Scans the text token by token, remembering the last two tokens. */
-    private static final class Reader {
-        private static final String START = "";
-
-        private final String sql;
-        private final Matcher tokens;
-        private final boolean multipleStatements;
-        private final List<List<String>> statements = new ArrayList<>();
-        private List<String> statement = List.of();
-        private String beforeLast = START;
-        private String last = START;
-        private boolean explained;
-
-        Reader(Pattern syntax, String sql) {
-            this.sql = sql;
-            this.tokens = syntax.matcher(sql);
-            this.multipleStatements = sql.indexOf(';') >= 0;
-        }
-
-        SqlEffect read() {
-            SqlEffect effect = READS;
-            while ((effect != CHANGES || multipleStatements || statement.isEmpty() || keepsOptions())
-                    && tokens.find()) {
-                String text = tokens.group();
-                if (text.startsWith("--") || (text.startsWith("/*") && text.length() > 1)) {
-                    continue;
-                }
-                if (last.equals(START) && sql.startsWith("//", tokens.start())) {
-                    skipLine(); // A comment in H2, and a syntax error at this position elsewhere.
-                    continue;
-                }
-                String word = tokens.group("word");
-                String token = word != null ? word.toUpperCase(Locale.ROOT) : text.length() > 1 ? "'" : text;
-                effect = effect.max(last.equals(START) ? effectOfFirstToken(token) : effectOfLaterToken(token));
-                collect(token, word != null);
-                if (";".equals(token)) {
-                    beforeLast = START;
-                    last = START;
-                    explained = false;
-                } else if (!last.equals(START) || !"(".equals(token)) {
-                    beforeLast = last;
-                    last = token;
-                }
-            }
-            return effect;
-        }
-
-        private void skipLine() {
-            int end = sql.indexOf('\n', tokens.end());
-            tokens.region(end < 0 ? sql.length() : end, sql.length());
-        }
-
-        private boolean keepsOptions() {
-            return !statement.isEmpty() && WITH_OPTIONS.contains(statement.getFirst());
-        }
-
-        private void collect(String token, boolean word) {
-            if (";".equals(token)) {
-                statement = List.of();
-            } else if (keepsOptions()) {
-                statement.add(token);
-            } else if (statement.isEmpty() && word) {
-                statement = new ArrayList<>(List.of(token));
-                statements.add(statement);
-            }
-        }
-
-        private SqlEffect effectOfFirstToken(String token) {
-            explained = "EXPLAIN".equals(token);
-            boolean harmless = QUERIES.contains(token) || "(".equals(token) || ";".equals(token);
-            return harmless ? READS : SESSION_COMMANDS.contains(token) ? TOUCHES_NO_ROW : CHANGES;
-        }
-
-        private SqlEffect effectOfLaterToken(String token) {
-            boolean named = Character.isLetter(token.charAt(0)) || "'".equals(token) || "_".equals(token);
-            boolean begins = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
-            boolean changes = CHANGING.contains(last) && begins && named;
-            boolean locks = ("FOR".equals(last) && !"VALUE".equals(beforeLast) && LOCKING.contains(token))
-                    || ("LOCK".equals(last) && "IN".equals(token))
-                    || (token.startsWith("PG_") && token.contains("ADVISORY_XACT_LOCK"));
-            if (changes || locks || "INTO".equals(token)) {
-                return CHANGES;
-            }
-            boolean advancesSequence = "NEXTVAL".equals(token) || ("NEXT".equals(last) && "VALUE".equals(token));
-            return advancesSequence ? TOUCHES_NO_ROW : READS;
-        }
+        boolean callsFunctions = effect != CHANGES && FunctionCalls.mayChangeData(sql);
+        return new SqlText(sql, effect, statements, callsFunctions, ordinary);
     }
 }
