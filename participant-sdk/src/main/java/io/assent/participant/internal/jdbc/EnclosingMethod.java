@@ -14,7 +14,10 @@ import org.springframework.util.ClassUtils;
 
 /**
  * A method that runs in an {@link EnclosingTransaction}: a branch, an initiator, a saga step or a compensation. This
- * class is thread-safe.
+ * class holds what the method declares, and logs the warnings about it. It is thread-safe.
+ *
+ * <p>Such a method <em>widens</em> an inner {@code @Transactional} if it has none itself. The inner transaction would
+ * commit on its own without the SDK's annotation, and now lasts until the outer method returns.
  */
 public final class EnclosingMethod {
 
@@ -50,7 +53,7 @@ public final class EnclosingMethod {
      * @param connection provides the transaction's connection, or null if it has none
      */
     public EnclosingTransaction enter(PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
-        return new EnclosingTransaction(this, manager, connection);
+        return EnclosingTransaction.begin(this, manager, connection);
     }
 
     String name() {
@@ -108,17 +111,22 @@ public final class EnclosingMethod {
         }
     }
 
+    /** The transaction of a Spring Data repository does not count, because the application has not declared it. */
     private boolean isFirstWidening(@Nullable String inner) {
         return !transactional && !warn.hasWarnedAbout(WIDENING) && (inner == null || !isRepositoryMethod(inner));
     }
 
-    /** Spring names a transaction after the target's class, which for a repository can be the application's base class. */
+    /**
+     * Returns whether the transaction is that of a repository method. Spring names it {@code class.method} after the
+     * implementation, which is either Spring Data's or the application's own base class of repositories.
+     */
     private boolean isRepositoryMethod(String transaction) {
         if (transaction.startsWith("org.springframework.") || repositoryMethods.contains(transaction)) {
             return true;
         }
         try {
-            Class<?> target = ClassUtils.forName(ClassUtils.getPackageName(transaction), null);
+            String className = ClassUtils.getPackageName(transaction); // The part before the last dot.
+            Class<?> target = ClassUtils.forName(className, null);
             boolean repository = ClassUtils.forName(REPOSITORY, null).isAssignableFrom(target);
             if (repository) {
                 repositoryMethods.add(transaction);

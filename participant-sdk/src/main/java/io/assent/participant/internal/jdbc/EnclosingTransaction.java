@@ -47,16 +47,25 @@ public final class EnclosingTransaction implements AutoCloseable {
     /** Reports whether the latest transaction that has joined directly has ended. */
     private BooleanSupplier joinedHasEnded = () -> true;
 
-    /** The connection's default level, if a joining transaction has lowered it. Those without a level need it. */
+    /**
+     * The connection's default level, once a joining transaction has lowered the level. A later one that declares no
+     * level asks for this one again.
+     */
     private int defaultLevel = ISOLATION_DEFAULT;
 
-    /** Becomes this thread's innermost enclosing transaction, until it is closed. */
-    EnclosingTransaction(
+    private EnclosingTransaction(
             EnclosingMethod method, PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
         this.method = method;
         this.connection = connection;
         this.resource = resourceOf(manager);
-        CURRENT.set(this);
+    }
+
+    /** Makes the manager's current transaction this thread's innermost enclosing one, until the result is closed. */
+    static EnclosingTransaction begin(
+            EnclosingMethod method, PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
+        EnclosingTransaction transaction = new EnclosingTransaction(method, manager, connection);
+        CURRENT.set(transaction);
+        return transaction;
     }
 
     private static @Nullable ResourceHolderSupport resourceOf(PlatformTransactionManager manager) {
@@ -87,8 +96,7 @@ public final class EnclosingTransaction implements AutoCloseable {
             return TransactionSynchronizationManager.isActualTransactionActive();
         }
         for (EnclosingTransaction each = current; each != null; each = each.outer) {
-            if (each.resource == current.resource
-                    && (each.method.isTransactional() || !each.joinedHasEnded.getAsBoolean())) {
+            if (each.resource == current.resource && (each.method.isTransactional() || each.hasRunningJoin())) {
                 return true;
             }
         }
@@ -97,14 +105,21 @@ public final class EnclosingTransaction implements AutoCloseable {
 
     /** Returns whether this thread's Spring transaction would have begun at the same point without the SDK. */
     public static boolean isBegunByApplication() {
-        EnclosingTransaction first = CURRENT.get();
-        if (first == null) {
+        EnclosingTransaction current = CURRENT.get();
+        if (current == null) {
             return TransactionSynchronizationManager.isActualTransactionActive();
         }
-        while (first.outer != null && first.outer.resource == first.resource) {
-            first = first.outer;
-        }
-        return first.method.isTransactional() && isActive();
+        return current.outermostOnSameResource().method.isTransactional() && isActive();
+    }
+
+    /** Returns the instance whose method has begun the Spring transaction that this one shares. */
+    private EnclosingTransaction outermostOnSameResource() {
+        return outer != null && outer.resource == resource ? outer.outermostOnSameResource() : this;
+    }
+
+    /** Returns whether a transaction of the application has joined directly, and has not ended yet. */
+    private boolean hasRunningJoin() {
+        return !joinedHasEnded.getAsBoolean();
     }
 
     /** Returns whether Spring runs a method with this declaration in a transaction, even if its caller has none. */
@@ -142,25 +157,16 @@ public final class EnclosingTransaction implements AutoCloseable {
     }
 
     private void admit(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder) {
-        if (!joinedHasEnded.getAsBoolean() || method.name().equals(definition.getName())) {
+        // Neither a transaction inside a joined one nor the method's own @Transactional joins directly.
+        if (hasRunningJoin() || method.name().equals(definition.getName())) {
             return;
         }
-        if (definition.getPropagationBehavior() != PROPAGATION_MANDATORY
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+        boolean wouldBeginAlone = definition.getPropagationBehavior() != PROPAGATION_MANDATORY;
+        if (wouldBeginAlone && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             method.reportWidened(definition.getName());
         }
-        int level = definition.getIsolationLevel() == ISOLATION_DEFAULT ? defaultLevel : definition.getIsolationLevel();
-        int timeout = definition.getTimeout();
-        Connection own = level == ISOLATION_DEFAULT && timeout == TIMEOUT_DEFAULT ? null : connection.get();
         try {
-            if (own != null && own.isWrapperFor(IsolationControl.class)) {
-                if (level != ISOLATION_DEFAULT) {
-                    applyIsolation(own, level, definition.getName());
-                }
-                if (timeout > TIMEOUT_DEFAULT) {
-                    own.unwrap(StatementDeadline.class).begin(timeout, ended, holder::setRollbackOnly);
-                }
-            }
+            applyAttributes(definition, ended, holder);
         } catch (SQLException e) {
             throw new CannotCreateTransactionException(
                     "Failed to change the isolation level of the transaction of " + method.name(), e);
@@ -168,21 +174,49 @@ public final class EnclosingTransaction implements AutoCloseable {
         joinedHasEnded = ended; // Only now, because a transaction that fails to begin never ends.
     }
 
-    private void applyIsolation(Connection own, int wanted, @Nullable String joining) throws SQLException {
-        IsolationControl control = own.unwrap(IsolationControl.class);
-        int actual = own.getTransactionIsolation();
+    private void applyAttributes(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder)
+            throws SQLException {
+        int level = definition.getIsolationLevel() == ISOLATION_DEFAULT ? defaultLevel : definition.getIsolationLevel();
+        int timeout = definition.getTimeout();
+        if (level == ISOLATION_DEFAULT && timeout == TIMEOUT_DEFAULT) {
+            return;
+        }
+        Connection current = connection.get();
+        if (current == null || !current.isWrapperFor(IsolationControl.class)) {
+            return; // Only the SDK's own connections can apply the attributes.
+        }
+        if (level != ISOLATION_DEFAULT) {
+            applyIsolation(current, level, definition.getName());
+        }
+        if (timeout > TIMEOUT_DEFAULT) {
+            current.unwrap(StatementDeadline.class).begin(timeout, ended, holder::setRollbackOnly);
+        }
+    }
+
+    /**
+     * Gives the database transaction the level that a joining transaction wants, or warns that it cannot.
+     *
+     * @param joining the name of that transaction, for the warning
+     */
+    private void applyIsolation(Connection current, int wanted, @Nullable String joining) throws SQLException {
+        IsolationControl control = current.unwrap(IsolationControl.class);
+        int actual = current.getTransactionIsolation();
         // The level also applies to the work that follows, which must not read uncommitted data.
-        int level = Math.max(wanted, Math.min(actual, ISOLATION_READ_COMMITTED));
-        if (level == actual || (level < actual && (method.declaresIsolation() || control.isDeclared()))) {
+        int lowestAllowed = Math.min(actual, ISOLATION_READ_COMMITTED);
+        int level = Math.max(wanted, lowestAllowed);
+        boolean lowers = level < actual;
+        boolean lowersDeclaredLevel = lowers && (method.declaresIsolation() || control.isDeclared());
+        if (level == actual || lowersDeclaredLevel) {
             return;
         }
         // A method with @Transactional may have relied on the default level before it received the SDK's annotation.
-        if ((level < actual && method.isTransactional()) || !control.changeTo(level)) {
+        boolean mustKeepDefault = lowers && method.isTransactional();
+        if (mustKeepDefault || !control.changeTo(level)) {
             method.reportIgnored(
                     joining, SpringTransactions.isolationOf(level), SpringTransactions.isolationOf(actual));
             return;
         }
-        if (level < actual) {
+        if (lowers) {
             defaultLevel = actual;
         }
         // A manager that validates joining transactions compares their level with this one.

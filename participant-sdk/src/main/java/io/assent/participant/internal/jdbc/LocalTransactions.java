@@ -46,13 +46,13 @@ public final class LocalTransactions {
      */
     public <T extends @Nullable Object> T run(Work<T> work) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            if (!readsUncommitted(connection) && dialect.seesLatest(defaultIsolation)) {
-                return run(connection, work);
+            if (seesLatestCommitted(connection)) {
+                return runWithoutAutoCommit(connection, work);
             }
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
             Reset isolation = () -> connection.setTransactionIsolation(defaultIsolation);
             try (isolation) {
-                return run(connection, work);
+                return runWithoutAutoCommit(connection, work);
             }
         }
     }
@@ -67,6 +67,11 @@ public final class LocalTransactions {
         return run(query);
     }
 
+    /** Returns whether a transaction at the default isolation level sees all committed rows, and no others. */
+    private boolean seesLatestCommitted(Connection connection) throws SQLException {
+        return !readsUncommitted(connection) && dialect.seesLatest(defaultIsolation);
+    }
+
     /** Returns whether the default isolation level would show the rows of a branch that has not committed. */
     private boolean readsUncommitted(Connection connection) throws SQLException {
         if (defaultIsolation == Connection.TRANSACTION_NONE) {
@@ -75,16 +80,17 @@ public final class LocalTransactions {
         return defaultIsolation == Connection.TRANSACTION_READ_UNCOMMITTED;
     }
 
-    private <T extends @Nullable Object> T run(Connection connection, Work<T> work) throws SQLException {
+    private <T extends @Nullable Object> T runWithoutAutoCommit(Connection connection, Work<T> work)
+            throws SQLException {
         boolean autoCommit = connection.getAutoCommit();
         connection.setAutoCommit(false);
         Reset mode = () -> connection.setAutoCommit(autoCommit);
         try (mode) {
-            return commit(connection, work);
+            return runAndCommit(connection, work);
         }
     }
 
-    private <T extends @Nullable Object> T commit(Connection connection, Work<T> work) throws SQLException {
+    private <T extends @Nullable Object> T runAndCommit(Connection connection, Work<T> work) throws SQLException {
         try {
             T result = work.on(connection);
             connection.clearWarnings();

@@ -5,7 +5,12 @@ import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 
-/** Integrates the persistence contexts of an object-relational mapper, such as Hibernate, with branches. */
+/**
+ * Integrates the persistence contexts of an object-relational mapper, such as Hibernate, with branches.
+ *
+ * <p>A {@code resource} is any object that Spring binds to the thread for a transaction manager, such as an {@code
+ * EntityManagerHolder}. The methods ignore a resource that is not a supported persistence context.
+ */
 public interface OrmSupport {
 
     /** For applications without a supported mapper. */
@@ -14,7 +19,6 @@ public interface OrmSupport {
     /**
      * Makes a persistence context give its connection back. It obtains a new one when it next needs it.
      *
-     * @param resource what is bound to the thread for a transaction manager
      * @return false if the resource is not a supported persistence context
      */
     default boolean releaseConnection(Object resource) {
@@ -39,7 +43,7 @@ public interface OrmSupport {
     /** Excludes the entities of a factory from {@link #watchEntities}, because one persistence context manages them. */
     default void stopWatching(Object resourceFactory) {}
 
-    /** Gives new persistence contexts the filters of one that has been set aside, until the scope is closed. */
+    /** Gives new persistence contexts the filters of one that the SDK has unbound from the thread, until the scope is closed. */
     default TransactionContext.Scope inheritFilters(Object resource) {
         return () -> {};
     }

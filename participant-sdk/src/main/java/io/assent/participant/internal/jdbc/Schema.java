@@ -23,7 +23,10 @@ import org.springframework.jdbc.datasource.init.CannotReadScriptException;
 import org.springframework.jdbc.datasource.init.ScriptException;
 import org.springframework.jdbc.datasource.init.ScriptUtils;
 
-/** Determines how the participant's tables in its database are handled at startup. */
+/**
+ * Determines how the participant's tables in its database are handled at startup. {@link #apply} creates or validates
+ * one set of {@link Tables}, and the static methods inspect them.
+ */
 public enum Schema {
     /** Creates any missing tables at startup. */
     CREATE,
@@ -33,13 +36,16 @@ public enum Schema {
     NONE;
 
     private static final String FOLDER = "io/assent/participant/schema/";
+
     /** The states of PostgreSQL's {@code lock_timeout} and {@code statement_timeout}. */
     private static final Set<String> TIMEOUT_STATES = Set.of("55P03", "57014");
 
     private static final int MYSQL_LOCK_WAIT_TIMEOUT = 1205;
 
-    private static final Pattern TABLE_NAME = Pattern.compile("(?i)(?<=\\b(?:TABLE|EXISTS|ON)\\s)(?=assent_)");
+    /** Matches the position before each name of a table in a script, where the schema is inserted. */
+    private static final Pattern BEFORE_TABLE_NAME = Pattern.compile("(?i)(?<=\\b(?:TABLE|EXISTS|ON)\\s)(?=assent_)");
 
+    /** The tables that every participant needs. */
     public static final Tables BRANCH_TABLES =
             new Tables(".sql", List.of("assent_branch", "assent_known", "assent_meta"));
 
@@ -48,9 +54,10 @@ public enum Schema {
             new Tables("-actions.sql", List.of("assent_action", "assent_action_result"));
 
     /**
-     * The tables that one script creates, whose name is that of the dialect followed by the suffix.
+     * The tables that one script creates.
      *
-     * @param prefix their quoted schema and a dot, or empty for the connection's schema
+     * @param suffix follows the name of the dialect in the script's file name
+     * @param prefix the tables' quoted schema and a dot, or empty for the connection's schema
      */
     public record Tables(String suffix, List<String> names, String prefix) {
 
@@ -75,7 +82,7 @@ public enum Schema {
             EncodedResource script =
                     new EncodedResource(new ClassPathResource(script(dialect)), StandardCharsets.UTF_8);
             try {
-                byte[] qualified = TABLE_NAME
+                byte[] qualified = BEFORE_TABLE_NAME
                         .matcher(script.getContentAsString())
                         .replaceAll(Matcher.quoteReplacement(prefix))
                         .getBytes(StandardCharsets.UTF_8);
@@ -104,7 +111,7 @@ public enum Schema {
 
     private static void create(Connection connection, Dialect dialect, Tables tables) throws SQLException {
         // PostgreSQL fails if another instance creates the same table concurrently, at most once per table.
-        for (int left = tables.names().size(); ; left--) {
+        for (int retriesLeft = tables.names().size(); ; retriesLeft--) {
             try {
                 tables.create(connection, dialect);
                 if (!connection.getAutoCommit()) {
@@ -118,7 +125,7 @@ public enum Schema {
                 if (tablesExist(connection, dialect, tables)) {
                     return; // Another instance was faster, or the tables are there and the user may not create any.
                 }
-                if (left == 0) {
+                if (retriesLeft == 0) {
                     throw new StartupRefusedException(
                             "Unable to create the participant's tables: " + e.getMostSpecificCause(),
                             "Grant the database user permission to create tables, or run the script classpath:"
@@ -130,7 +137,7 @@ public enum Schema {
         }
     }
 
-    /** Returns whether the action journal exists. */
+    /** Returns whether the table of actions exists. */
     public static boolean actionsExistIn(DataSource dataSource, Dialect dialect, String prefix) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             try {
@@ -146,7 +153,7 @@ public enum Schema {
         }
     }
 
-    /** Returns whether all tables exist, because a participant or a migration tool has created them. */
+    /** Returns whether the {@link #BRANCH_TABLES} exist, because a participant or a migration tool has created them. */
     public static boolean existsIn(DataSource dataSource, Dialect dialect, String prefix) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             boolean found = tablesExist(connection, dialect, BRANCH_TABLES.withPrefix(prefix));
@@ -156,7 +163,7 @@ public enum Schema {
     }
 
     private static boolean tablesExist(Connection connection, Dialect dialect, Tables tables) throws SQLException {
-        rollBack(connection);
+        rollBack(connection); // After a failed script, PostgreSQL rejects all further statements of the transaction.
         try {
             for (String table : tables.names()) {
                 if (!exists(connection, dialect, tables.prefix() + table)) {
@@ -170,7 +177,7 @@ public enum Schema {
         }
     }
 
-    /** Returns false if the catalog lacks the table. Otherwise reads the table, which may still fail. */
+    /** Returns false if the dialect knows that the table is missing. Otherwise reads the table, and throws if that fails. */
     private static boolean exists(Connection connection, Dialect dialect, String table) throws SQLException {
         if (BuiltInDialect.of(dialect).lacksTable(connection, table)) {
             return false;
@@ -195,9 +202,9 @@ public enum Schema {
     }
 
     /**
-     * Explains the failure of a statement on one of the participant's tables, if it is a timeout.
+     * Refuses the startup if a statement on one of the participant's tables has timed out. Ignores other failures.
      *
-     * @throws StartupRefusedException if it is
+     * @throws StartupRefusedException if the failure is a timeout
      */
     public static void refuseIfBlocked(String table, SQLException failure) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);

@@ -19,9 +19,18 @@ import org.springframework.util.ClassUtils;
 /**
  * Applies the filters of a Druid pool to the application's statements, and keeps the SDK's commands away from them.
  *
- * <p>A branch takes no connection from that pool, and would otherwise lose the filters. The SQL firewall {@code wall}, on
- * the other hand, rejects the commands with which the SDK inspects the server and limits lock waits. The methods have no
- * effect on other pools.
+ * <p>A branch takes no connection from that pool, and would lose the filters without {@link #apply}.
+ *
+ * <p>One filter, the SQL firewall {@code wall}, rejects the commands with which the SDK inspects the server and limits
+ * lock waits. The SDK avoids it in one of two ways:
+ *
+ * <ul>
+ *   <li>{@link #bypass} goes straight to the driver's connection.
+ *   <li>{@link #exempt} is for statements in the application's transaction, which must still pass through the wrappers
+ *       in front of the pool. It works on the connections that {@link #apply} and {@link #allowExemptions} return.
+ * </ul>
+ *
+ * <p>The methods have no effect on other pools.
  */
 public final class DruidFilters {
 
@@ -42,13 +51,14 @@ public final class DruidFilters {
         return PRESENT ? Library.bypass(pooled) : pooled;
     }
 
-    /**
-     * Exempts the statements that this thread prepares in the application's transaction from the filters. Unlike with
-     * {@link #bypass}, they still pass through the wrappers in front of the pool.
-     */
+    /** Exempts the statements that this thread prepares from the filters, until the scope is closed. */
     public static Scope exempt() {
         EXEMPT.set(true);
         return EXEMPT::remove;
+    }
+
+    private static boolean isExempt() {
+        return EXEMPT.get() != null;
     }
 
     /** Returns a view of a connection, directly from its pool, on which {@link #exempt} takes effect. */
@@ -79,6 +89,8 @@ public final class DruidFilters {
                     || druid.getProxyFilters().isEmpty()) {
                 return connection;
             }
+            // The chain runs each filter's hook for a new connection, and ends with the given one instead of the
+            // driver.
             FilterChain chain = new FilterChainImpl(druid) {
                 @Override
                 public ConnectionProxy connection_connect(Properties info) throws SQLException {
@@ -92,8 +104,7 @@ public final class DruidFilters {
             Connection exempting = PREPARING.of(
                     Connection.class,
                     filtered,
-                    (proxy, method, args) ->
-                            JdbcProxies.forward(EXEMPT.get() == null ? filtered : connection, method, args));
+                    (proxy, method, args) -> JdbcProxies.forward(isExempt() ? connection : filtered, method, args));
             // The firewall can forbid unwrapping, by which the SDK recognizes its own connections.
             return UNWRAPPING.of(
                     Connection.class,
@@ -118,7 +129,7 @@ public final class DruidFilters {
                 return connection;
             }
             return PREPARING.of(Connection.class, pooled, (proxy, method, args) -> {
-                if (EXEMPT.get() == null) {
+                if (!isExempt()) {
                     return JdbcProxies.forward(pooled, method, args);
                 }
                 if (pooled.getTransactionInfo() == null) {

@@ -11,7 +11,12 @@ public final class JdbcProxies {
 
     private JdbcProxies() {}
 
-    /** Creates a proxy with identity-based equality. The target only provides {@code toString}. */
+    /**
+     * Creates a proxy of the given type with identity-based equality.
+     *
+     * @param target the proxied object, which only provides {@code toString}
+     * @param handler handles all calls except {@code equals}, {@code hashCode} and {@code toString}
+     */
     public static <T> T of(Class<T> type, Object target, InvocationHandler handler) {
         InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
             case "equals" -> proxy == args[0];
