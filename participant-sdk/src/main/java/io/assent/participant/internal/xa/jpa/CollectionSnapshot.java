@@ -12,17 +12,24 @@ import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last saved state of one collection property.
+ * The last saved state of one collection property of an entity in {@link EntitySnapshots}.
+ *
+ * <p>Hibernate's own collection remembers the elements with which it was loaded. This record copies the elements only if
+ * they differed from those when the entity was saved.
  *
  * @param instance the collection that the entity held
- * @param saved its elements if it had changes when they were saved, otherwise null
+ * @param saved that copy of its elements, or null
  */
 record CollectionSnapshot(
         CollectionPersister persister,
         @Nullable Object instance,
         @Nullable List<Object> saved) {
 
-    /** Records the property's value, whose changes the database may or may not have received. */
+    /**
+     * Records the property's value.
+     *
+     * @param isSaved whether the database has received the collection's changes
+     */
     static CollectionSnapshot of(CollectionPersister persister, @Nullable Object value, boolean isSaved) {
         boolean hasSavedChanges = isSaved && !isClean(value, persister);
         return new CollectionSnapshot(persister, value, hasSavedChanges ? copyOfElements(value, persister) : null);
@@ -42,8 +49,10 @@ record CollectionSnapshot(
         List<Object> loaded = current instanceof PersistentCollection<?> persistent
                 ? elements(persistent.getStoredSnapshot())
                 : List.of();
-        if (persister.hasOrphanDelete()
-                && loaded.stream().anyMatch(each -> isUntouched.test(each) && !elements.contains(each))) {
+        // An element that was removed from the collection would have been deleted, but its row is as before.
+        boolean hasUndeletedOrphan = persister.hasOrphanDelete()
+                && loaded.stream().anyMatch(each -> isUntouched.test(each) && !elements.contains(each));
+        if (hasUndeletedOrphan) {
             return true;
         }
         if (persister.isInverse()) {
@@ -52,19 +61,26 @@ record CollectionSnapshot(
                     .filter(isUnknown)
                     .anyMatch(element -> loaded.stream().noneMatch(each -> each == element));
         }
-        return !areSame(elements, saved, persister) && !(current == null && instance == null);
+        boolean isStillNull = current == null && instance == null;
+        return !areSame(elements, saved, persister) && !isStillNull;
     }
 
-    /** Editing an embeddable does not mark its collection as dirty. */
+    /** Returns whether the value is one of Hibernate's collections, and unchanged since Hibernate took its snapshot. */
     private static boolean isClean(@Nullable Object value, CollectionPersister collection) {
         if (!(value instanceof PersistentCollection<?> persistent)) {
             return false;
         }
-        return !persistent.wasInitialized()
-                || (!persistent.isDirty()
-                        && (!elementType(collection).isComponentType()
-                                || persistent.getStoredSnapshot() == null
-                                || areSame(elements(value), elements(persistent.getStoredSnapshot()), collection)));
+        if (!persistent.wasInitialized()) {
+            return true;
+        }
+        return !persistent.isDirty() && !hasEditedEmbeddable(persistent, collection);
+    }
+
+    /** Editing an embeddable does not mark its collection as dirty. */
+    private static boolean hasEditedEmbeddable(PersistentCollection<?> persistent, CollectionPersister collection) {
+        return elementType(collection).isComponentType()
+                && persistent.getStoredSnapshot() != null
+                && !areSame(elements(persistent), elements(persistent.getStoredSnapshot()), collection);
     }
 
     @SuppressWarnings("removal") // The mapping model has no replacement for copying and comparing values.
@@ -81,6 +97,7 @@ record CollectionSnapshot(
                 : elements(value);
     }
 
+    /** Compares embeddables by their values and in any order, and all other elements as lists. */
     private static boolean areSame(List<Object> current, @Nullable List<Object> saved, CollectionPersister collection) {
         Type type = elementType(collection);
         if (saved == null || !type.isComponentType()) {

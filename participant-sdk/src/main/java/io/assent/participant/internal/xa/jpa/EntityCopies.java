@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the instances that stand for the same row in one {@code @DistributedTransactional} method. Each local
  * transaction there has its own session and its own instances, so a change to one leaves the others out of date.
+ *
+ * <p>Each row counts its updates, and each instance remembers the count that it has seen. An instance is out of date if
+ * its row has a later update.
  */
 final class EntityCopies {
 
@@ -29,8 +32,13 @@ final class EntityCopies {
         private boolean deleted;
     }
 
-    /** What an instance has seen of its row. A merged instance also counts the updates of its managed copy. */
-    private record Copy(Row row, long updates, @Nullable Object mergedFrom) {}
+    /**
+     * One instance of a row.
+     *
+     * @param seenUpdates the number of the row's updates that the instance's state includes
+     * @param mergedFrom the detached instance whose state was merged into this one, or null
+     */
+    private record Copy(Row row, long seenUpdates, @Nullable Object mergedFrom) {}
 
     private record Key(
             Object factory, String entity, @Nullable Object id) {}
@@ -47,8 +55,9 @@ final class EntityCopies {
         }
     }
 
+    /** Records that the state of a detached instance has been copied to a managed one. */
     void merged(Object detached, Object managed) {
-        copies.computeIfPresent(managed, (key, copy) -> new Copy(copy.row(), copy.updates(), detached));
+        copies.computeIfPresent(managed, (key, copy) -> new Copy(copy.row(), copy.seenUpdates(), detached));
     }
 
     boolean isMergedFrom(Object managed, Object detached) {
@@ -56,6 +65,10 @@ final class EntityCopies {
         return copy != null && copy.mergedFrom() == detached;
     }
 
+    /**
+     * Records that a part of the row has been written from this instance. That instance is up to date, and so is a
+     * detached one that was merged into it.
+     */
     void updated(Object entity, String part) {
         Copy written = copies.get(entity);
         if (written != null) {
@@ -75,7 +88,7 @@ final class EntityCopies {
     /** Returns whether the part has been updated through another instance since this one was loaded or saved. */
     boolean isOutdated(Object entity, String part) {
         Copy copy = copies.get(entity);
-        return copy != null && copy.updates() < copy.row().lastUpdates.getOrDefault(part, 0L);
+        return copy != null && copy.seenUpdates() < copy.row().lastUpdates.getOrDefault(part, 0L);
     }
 
     /** Returns whether the entity's row is known, and has been neither updated nor deleted. */
@@ -87,7 +100,7 @@ final class EntityCopies {
         return rowOf(entity).filter(row -> row.updates > 0).isPresent();
     }
 
-    /** Brings the entities of a session that was set aside up to date. */
+    /** Updates the request's session after the method: reloads the entities of updated rows, and detaches deleted ones. */
     void refresh(SessionImplementor session) {
         for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
             Object entity = managed.getKey();

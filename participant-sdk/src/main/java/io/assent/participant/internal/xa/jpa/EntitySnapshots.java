@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * The last saved state of the entities that one {@code @DistributedTransactional} method has seen. Each local
  * transaction in such a method has its own session, so Hibernate does not notice a change made between them.
  *
- * <p>{@link HibernateSupport} reports each load, write and merge, and asks two questions. At a merge: would the entity
- * overwrite a newer state of its row? At the method's end: does an entity have a change that was never saved?
+ * <p>{@link SnapshotListeners} report each load, write and merge. The snapshots answer two questions. At a merge: would
+ * the entity overwrite a newer state of its row? At the method's end: does an entity have a change that was never saved?
  */
 final class EntitySnapshots {
 
@@ -31,12 +31,15 @@ final class EntitySnapshots {
     /** The values of an entity's properties. That of a collection is a {@link CollectionSnapshot}. */
     private record Snapshot(EntityPersister persister, List<@Nullable Object> values) {}
 
+    /** The entities that a session has loaded or saved during the method. */
     private final Set<Object> known = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** The known entities whose changes matter. The others are immutable, deleted, evicted, or were new when merged. */
     private final IdentityHashMap<Object, Snapshot> snapshots = new IdentityHashMap<>();
 
+    /** The watched entities that the application has saved with a merge. */
     private final Set<Object> everMerged = Collections.newSetFromMap(new IdentityHashMap<>());
+
     private final EntityCopies copies = new EntityCopies();
     private @Nullable Object ignoredFactory;
 
@@ -69,7 +72,7 @@ final class EntitySnapshots {
         record(entity, persister, values, false);
     }
 
-    private void record(Object entity, EntityPersister persister, @Nullable Object[] values, boolean saved) {
+    private void record(Object entity, EntityPersister persister, @Nullable Object[] values, boolean collectionsSaved) {
         if (persister.getFactory() == ignoredFactory || (known.size() >= LIMIT && !contains(entity))) {
             return;
         }
@@ -81,7 +84,7 @@ final class EntitySnapshots {
         for (int i = 0; i < values.length; i++) {
             Object value = values[i];
             if (types[i] instanceof CollectionType type) {
-                copy[i] = CollectionSnapshot.of(descriptor(persister, type), value, saved);
+                copy[i] = CollectionSnapshot.of(descriptor(persister, type), value, collectionsSaved);
             } else {
                 boolean fetched = value != LazyPropertyInitializer.UNFETCHED_PROPERTY;
                 copy[i] = fetched ? types[i].deepCopy(value, persister.getFactory()) : value;
@@ -96,25 +99,30 @@ final class EntitySnapshots {
     /** Returns whether saving the entity would overwrite a change that was made through another instance. */
     boolean isOutdated(Object entity) {
         Snapshot snapshot = snapshots.get(entity);
-        if (snapshot != null) {
-            Type[] types = snapshot.persister().getPropertyTypes();
-            for (int i = 0; i < types.length; i++) {
-                if (types[i] instanceof CollectionType type
-                        && copies.isOutdated(entity, type.getRole())
-                        && Hibernate.isInitialized(snapshot.persister().getValue(entity, i))) {
-                    CollectionPersister collection = descriptor(snapshot.persister(), type);
-                    if (!collection.isInverse() || collection.hasOrphanDelete()) {
-                        return true;
-                    }
-                }
+        return (snapshot != null && hasOutdatedCollection(entity, snapshot.persister()))
+                || copies.isOutdated(entity, EntityCopies.COLUMNS);
+    }
+
+    private boolean hasOutdatedCollection(Object entity, EntityPersister persister) {
+        Type[] types = persister.getPropertyTypes();
+        for (int i = 0; i < types.length; i++) {
+            if (types[i] instanceof CollectionType type
+                    && copies.isOutdated(entity, type.getRole())
+                    && Hibernate.isInitialized(persister.getValue(entity, i))
+                    && isWrittenWithOwner(descriptor(persister, type))) {
+                return true;
             }
         }
-        return copies.isOutdated(entity, EntityCopies.COLUMNS);
+        return false;
+    }
+
+    /** The inverse side of an association writes nothing, unless it deletes the elements that it lacks. */
+    private static boolean isWrittenWithOwner(CollectionPersister collection) {
+        return !collection.isInverse() || collection.hasOrphanDelete();
     }
 
     /**
-     * Returns whether saving an unmodified entity would undo a change to its row, such as that of a bulk query. Times are
-     * not compared, because the database may have rounded them.
+     * Returns whether saving an unmodified entity would undo a change to its row, such as that of a bulk query.
      *
      * @param stored the current state of the row, or null if it is unknown
      */
@@ -128,19 +136,20 @@ final class EntitySnapshots {
         }
         Type[] types = snapshot.persister().getPropertyTypes();
         for (int i = 0; i < types.length; i++) {
-            Object value = stored[i];
-            boolean comparable = value instanceof Number
-                    || value instanceof String
-                    || value instanceof Boolean
-                    || value instanceof Enum;
-            if (comparable
+            Object before = snapshot.values().get(i);
+            if (isComparable(stored[i])
                     && snapshot.persister().getPropertyUpdateability()[i]
-                    && snapshot.values().get(i) != LazyPropertyInitializer.UNFETCHED_PROPERTY
-                    && !types[i].isSame(value, snapshot.values().get(i))) {
+                    && before != LazyPropertyInitializer.UNFETCHED_PROPERTY
+                    && !types[i].isSame(stored[i], before)) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** Only simple values are compared with their row. A time is not, because the database may have rounded it. */
+    private static boolean isComparable(@Nullable Object value) {
+        return value instanceof Number || value instanceof String || value instanceof Boolean || value instanceof Enum;
     }
 
     /** Returns whether the session has another instance of the entity's row, with a change that is not flushed yet. */
@@ -196,6 +205,7 @@ final class EntitySnapshots {
         return Optional.empty();
     }
 
+    /** Returns the name of the first property that differs from the snapshot, or null. */
     private @Nullable String changedProperty(Object entity, Snapshot snapshot) {
         EntityPersister persister = snapshot.persister();
         @Nullable Object[] current = persister.getValues(entity);
@@ -204,8 +214,7 @@ final class EntitySnapshots {
             Object before = snapshot.values().get(i);
             boolean changed = before instanceof CollectionSnapshot collection
                     ? collection.hasUnsavedChange(current[i], copies::isUntouched, this::isUnknown)
-                    : persister.getPropertyUpdateability()[i]
-                            && !(persister.isVersioned() && i == persister.getVersionPropertyIndex())
+                    : isSetByApplication(persister, i)
                             && before != LazyPropertyInitializer.UNFETCHED_PROPERTY
                             && !isSame(types[i], before, current[i]);
             if (changed) {
@@ -215,11 +224,17 @@ final class EntitySnapshots {
         return null;
     }
 
-    private static boolean isSame(Type type, @Nullable Object before, @Nullable Object current) {
-        return type.isEntityType() ? target(before) == target(current) : type.isSame(before, current);
+    /** Returns whether Hibernate would store the application's value of the property. It sets the version itself. */
+    private static boolean isSetByApplication(EntityPersister persister, int property) {
+        return persister.getPropertyUpdateability()[property]
+                && !(persister.isVersioned() && property == persister.getVersionPropertyIndex());
     }
 
-    private static @Nullable Object target(@Nullable Object entity) {
+    private static boolean isSame(Type type, @Nullable Object before, @Nullable Object current) {
+        return type.isEntityType() ? unproxied(before) == unproxied(current) : type.isSame(before, current);
+    }
+
+    private static @Nullable Object unproxied(@Nullable Object entity) {
         return entity != null && Hibernate.isInitialized(entity) ? Hibernate.unproxy(entity) : entity;
     }
 
@@ -227,7 +242,7 @@ final class EntitySnapshots {
         return owner.getFactory().getMappingMetamodel().getCollectionDescriptor(type.getRole());
     }
 
-    /** Beyond the limit, an entity may have been loaded or saved without being recorded. */
+    /** Returns whether no session has loaded or saved the entity. Beyond the {@link #LIMIT}, that cannot be known. */
     private boolean isUnknown(Object entity) {
         return known.size() < LIMIT && Hibernate.isInitialized(entity) && !contains(Hibernate.unproxy(entity));
     }

@@ -13,7 +13,12 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the rules of {@link BranchAwareCache} to the entries of one entity, natural ID or collection. */
+/**
+ * Applies the rules of {@link BranchAwareCache} to the entries of one entity, natural ID or collection.
+ *
+ * <p>Where Hibernate would store a new value, a thread that writes in a branch only records the change. The method then
+ * returns false, which tells Hibernate that nothing was cached.
+ */
 abstract class GuardedAccess<T extends CachedDomainDataAccess> implements CachedDomainDataAccess {
 
     /** Identifies one entry among a branch's changes. The target itself stands for all of its entries. */

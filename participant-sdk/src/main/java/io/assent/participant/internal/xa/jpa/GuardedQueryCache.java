@@ -13,8 +13,12 @@ import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the rules of {@link BranchAwareCache} to query results. The timestamps alone cannot tell a branch that a
- * result lacks its changes, because a pre-invalidation expires, and any other commit to the table replaces it.
+ * Applies the rules of {@link BranchAwareCache} to query results. A <em>space</em> is Hibernate's term for a table that
+ * a query reads.
+ *
+ * <p>Hibernate hides the results for a changed table by giving the table a timestamp in the future. That is not enough
+ * for a branch, because the time passes, and any other commit to the table replaces the timestamp. The branch would then
+ * read a result that lacks its changes, so {@code get} also checks the spaces that the branch has changed.
  */
 record GuardedQueryCache(QueryResultsCache target, CacheGuard guard) implements QueryResultsCache {
 

@@ -9,43 +9,37 @@ import jakarta.transaction.Synchronization;
 import java.sql.Connection;
 import java.util.Arrays;
 import java.util.Optional;
-import org.hibernate.Hibernate;
 import org.hibernate.SessionFactory;
 import org.hibernate.binder.internal.TenantIdBinder;
-import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
-import org.hibernate.event.service.spi.EventListenerRegistry;
-import org.hibernate.event.spi.EventType;
-import org.hibernate.event.spi.MergeContext;
-import org.hibernate.event.spi.MergeEvent;
-import org.hibernate.event.spi.MergeEventListener;
-import org.hibernate.event.spi.PostCollectionUpdateEvent;
-import org.hibernate.event.spi.PostDeleteEvent;
-import org.hibernate.event.spi.PostDeleteEventListener;
-import org.hibernate.event.spi.PostInsertEvent;
-import org.hibernate.event.spi.PostInsertEventListener;
-import org.hibernate.event.spi.PostUpdateEvent;
-import org.hibernate.event.spi.PostUpdateEventListener;
-import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 
-/** Connects Hibernate's sessions to branches, and watches for entity changes that no session would flush. */
+/**
+ * The {@link OrmSupport} for Hibernate. Most methods act on the session inside Spring's {@link EntityManagerHolder}.
+ *
+ * <p>{@link #watchEntities} finds changes to entities that no session would flush. It binds {@link EntitySnapshots} to
+ * the thread, which {@link SnapshotListeners} keep up to date.
+ */
 public final class HibernateSupport implements OrmSupport {
 
     /** The number of entities up to which a session is reloaded, which takes one query for each. */
     private static final int MAX_REFRESHED = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(HibernateSupport.class);
+
+    /** The snapshots of the {@code @DistributedTransactional} method that this thread runs. */
     private static final ThreadLocal<@Nullable EntitySnapshots> WATCHED = new ThreadLocal<>();
+
     private final UnitOfWorkTracker units;
+
+    /** Whether {@link #listenTo} has been called. The application can switch the check of entities off. */
     private volatile boolean listening;
 
     public HibernateSupport(UnitOfWorkTracker units) {
@@ -173,149 +167,46 @@ public final class HibernateSupport implements OrmSupport {
 
     /** Registers the listeners on which {@link #watchEntities} relies. */
     public void listenTo(SessionFactoryImplementor factory) {
-        EventListenerRegistry listeners = factory.getEventEngine().getListenerRegistry();
-        listeners
-                .getEventListenerGroup(EventType.POST_LOAD)
-                .appendListener(event -> record(event.getEntity(), event.getPersister()));
-        Writes writes = new Writes();
-        listeners.getEventListenerGroup(EventType.POST_INSERT).appendListener(writes);
-        listeners.getEventListenerGroup(EventType.POST_UPDATE).appendListener(writes);
-        listeners.getEventListenerGroup(EventType.POST_DELETE).appendListener(writes);
-        listeners
-                .getEventListenerGroup(EventType.POST_COLLECTION_UPDATE)
-                .appendListener(HibernateSupport::collectionUpdated);
-        listeners.getEventListenerGroup(EventType.EVICT).appendListener(event -> release(event.getObject()));
-        listeners.getEventListenerGroup(EventType.MERGE).prependListener((Merges) HibernateSupport::beforeMerge);
-        listeners.getEventListenerGroup(EventType.MERGE).appendListener((Merges) HibernateSupport::afterMerge);
+        new SnapshotListeners(units, WATCHED::get).registerWith(factory);
         listening = true;
-    }
-
-    private final class Writes implements PostInsertEventListener, PostUpdateEventListener, PostDeleteEventListener {
-
-        @Override
-        public void onPostInsert(PostInsertEvent event) {
-            record(event.getEntity(), event.getPersister());
-        }
-
-        @Override
-        public void onPostUpdate(PostUpdateEvent event) {
-            record(event.getEntity(), event.getPersister());
-            copies().ifPresent(copies -> copies.updated(event.getEntity(), EntityCopies.COLUMNS));
-        }
-
-        @Override
-        public void onPostDelete(PostDeleteEvent event) {
-            release(event.getEntity());
-            copies().ifPresent(copies -> copies.deleted(event.getEntity()));
-        }
-
-        @Override
-        public boolean requiresPostCommitHandling(EntityPersister persister) {
-            return false;
-        }
-    }
-
-    private static void collectionUpdated(PostCollectionUpdateEvent event) {
-        Object owner = event.getAffectedOwnerOrNull();
-        String role = event.getCollection().getRole();
-        if (owner != null && role != null) {
-            copies().ifPresent(copies -> copies.updated(owner, role));
-        }
-    }
-
-    private static Optional<EntityCopies> copies() {
-        return Optional.ofNullable(WATCHED.get()).map(EntitySnapshots::copies);
-    }
-
-    private void record(Object entity, EntityPersister persister) {
-        EntitySnapshots snapshots = WATCHED.get();
-        if (snapshots != null && (snapshots.contains(entity) || !units.isDeclaredIndependent())) {
-            snapshots.record(entity, persister, persister.getValues(entity));
-        }
-    }
-
-    private void release(Object entity) {
-        EntitySnapshots snapshots = WATCHED.get();
-        if (snapshots != null && Hibernate.isInitialized(entity)) {
-            snapshots.release(Hibernate.unproxy(entity));
-        }
-    }
-
-    private static void beforeMerge(EntitySnapshots snapshots, MergeEvent event) {
-        Object detached = Hibernate.unproxy(event.getOriginal());
-        if (snapshots.hasModifiedCopy(detached, event.getSession())) {
-            throw overwrite(detached);
-        }
-    }
-
-    /** A merge saves the current state of a detached entity. */
-    private static void afterMerge(EntitySnapshots snapshots, MergeEvent event) {
-        Object detached = Hibernate.unproxy(event.getOriginal());
-        Object managed = Hibernate.unproxy(event.getResult());
-        EntityEntry entry = event.getSession().getPersistenceContext().getEntry(managed);
-        if (snapshots.isOutdated(detached)
-                || (entry != null && managed != detached && snapshots.onlyReverts(detached, entry.getLoadedState()))) {
-            throw overwrite(detached);
-        }
-        snapshots.merged(detached, managed);
-    }
-
-    private static IllegalTransactionStateException overwrite(Object detached) {
-        return new IllegalTransactionStateException(
-                "Saving this " + detached.getClass().getSimpleName()
-                        + " would overwrite a change that was made to its row since it was loaded. Add @Transactional"
-                        + " to the @DistributedTransactional method, so that all of its work shares one persistence"
-                        + " context.");
-    }
-
-    @FunctionalInterface
-    private interface Merges extends MergeEventListener {
-
-        void onWatchedMerge(EntitySnapshots snapshots, MergeEvent event);
-
-        @Override
-        default void onMerge(MergeEvent event) {
-            EntitySnapshots snapshots = WATCHED.get();
-            if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
-                onWatchedMerge(snapshots, event);
-            }
-        }
-
-        @Override
-        default void onMerge(MergeEvent event, MergeContext copiedAlready) {
-            onMerge(event);
-        }
     }
 
     @Override
     public TransactionContext.Scope watchEntities(TransactionContext context, @Nullable Object resource) {
         EntitySnapshots before = WATCHED.get();
         EntitySnapshots snapshots = new EntitySnapshots();
-        SessionImplementor session = sessionOf(resource);
-        if (session != null && listening) {
-            for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
-                Object[] loaded = managed.getValue().getLoadedState();
-                if (loaded != null) {
-                    snapshots.recordLoaded(managed.getKey(), managed.getValue().getPersister(), loaded);
-                }
-            }
+        SessionImplementor requestSession = sessionOf(resource);
+        if (requestSession != null && listening) {
+            recordLoadedEntities(requestSession, snapshots);
         }
         WATCHED.set(snapshots);
         return () -> {
             WATCHED.set(before);
             Optional<String> unsaved = snapshots.firstUnsavedChange();
-            unsaved.ifPresent(change -> ContextState.of(context).abort(unsaved(change)));
-            if (session != null && (unsaved.isPresent() || snapshots.affects(session))) {
+            unsaved.ifPresent(change -> ContextState.of(context).abort(unsavedMessage(change)));
+            if (requestSession == null) {
+                return;
+            }
+            if (unsaved.isPresent() || snapshots.affects(requestSession)) {
                 clearUnlessCommitted(context, resource);
             }
-            if (session != null && !context.isRollbackOnly()) {
-                refresh(session, snapshots.copies(), context);
+            if (!context.isRollbackOnly()) {
+                refreshOutdated(requestSession, snapshots.copies(), context);
             }
         };
     }
 
+    private static void recordLoadedEntities(SessionImplementor session, EntitySnapshots snapshots) {
+        for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
+            Object[] loaded = managed.getValue().getLoadedState();
+            if (loaded != null) {
+                snapshots.recordLoaded(managed.getKey(), managed.getValue().getPersister(), loaded);
+            }
+        }
+    }
+
     /** The request continues with its own entities, and would otherwise read and save their earlier state. */
-    private static void refresh(SessionImplementor session, EntityCopies copies, TransactionContext context) {
+    private static void refreshOutdated(SessionImplementor session, EntityCopies copies, TransactionContext context) {
         try {
             copies.refresh(session);
         } catch (RuntimeException e) {
@@ -327,7 +218,7 @@ public final class HibernateSupport implements OrmSupport {
         }
     }
 
-    private static String unsaved(String change) {
+    private static String unsavedMessage(String change) {
         return change + " was modified outside a local transaction and never saved. @DistributedTransactional has no"
                 + " persistence context: call save(), or add @Transactional to the method. If the change is"
                 + " not meant to be saved, set assent.participant.check-unsaved-entities=false";

@@ -6,6 +6,7 @@ import io.assent.participant.internal.xa.spring.WorkPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.hibernate.Interceptor;
 import org.hibernate.Transaction;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -25,99 +26,38 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Delays one group of Hibernate's post-commit listeners until the outcome is known. Hibernate would call them at the end of a unit of
- * work. As in Hibernate, a listener without a method for failures is called after either outcome.
+ * Delays Hibernate's post-commit listeners until the outcome of the distributed transaction is known. Hibernate would
+ * call them at the end of a unit of work, although the branch can still roll back.
+ *
+ * <p>The listeners of each kind of event are replaced by one that calls them. As in Hibernate, a listener without a
+ * method for failures is called after either outcome.
  */
-public final class PostCommitListeners
-        implements PostCommitInsertEventListener, PostCommitUpdateEventListener, PostCommitDeleteEventListener {
+public final class PostCommitListeners {
 
-    private final UnitOfWorkTracker units;
-    private final List<PostInsertEventListener> inserts = new ArrayList<>();
-    private final List<PostUpdateEventListener> updates = new ArrayList<>();
-    private final List<PostDeleteEventListener> deletes = new ArrayList<>();
-
-    private PostCommitListeners(UnitOfWorkTracker units) {
-        this.units = units;
-    }
+    private PostCommitListeners() {}
 
     /** Takes over the post-commit listeners that the application has registered so far. */
     public static void install(SessionFactoryImplementor factory, UnitOfWorkTracker units) {
         EventListenerRegistry registry = factory.getEventEngine().getListenerRegistry();
-        PostCommitListeners insert = new PostCommitListeners(units);
-        PostCommitListeners update = new PostCommitListeners(units);
-        PostCommitListeners delete = new PostCommitListeners(units);
-        replace(registry.getEventListenerGroup(EventType.POST_COMMIT_INSERT), insert.inserts, insert);
-        replace(registry.getEventListenerGroup(EventType.POST_COMMIT_UPDATE), update.updates, update);
-        replace(registry.getEventListenerGroup(EventType.POST_COMMIT_DELETE), delete.deletes, delete);
+        replace(registry.getEventListenerGroup(EventType.POST_COMMIT_INSERT), found -> new Inserts(found, units));
+        replace(registry.getEventListenerGroup(EventType.POST_COMMIT_UPDATE), found -> new Updates(found, units));
+        replace(registry.getEventListenerGroup(EventType.POST_COMMIT_DELETE), found -> new Deletes(found, units));
         Optional.ofNullable(factory.getSessionFactoryOptions().getInterceptor())
                 .ifPresent(interceptor -> CommitObservers.warnIfImplemented(
                         interceptor, Interceptor.class, "afterTransactionCompletion", Transaction.class));
     }
 
-    private static <T> void replace(EventListenerGroup<T> group, List<T> originals, T replacement) {
+    private static <T> void replace(EventListenerGroup<T> group, Function<List<T>, T> replacement) {
+        List<T> originals = new ArrayList<>();
         group.fireEventOnEachListener(originals, (listener, list) -> list.add(listener));
         if (!originals.isEmpty()) {
             group.clearListeners();
-            group.appendListener(replacement);
+            group.appendListener(replacement.apply(originals));
         }
     }
 
-    @Override
-    public boolean requiresPostCommitHandling(EntityPersister persister) {
-        return inserts.stream().anyMatch(listener -> listener.requiresPostCommitHandling(persister))
-                || updates.stream().anyMatch(listener -> listener.requiresPostCommitHandling(persister))
-                || deletes.stream().anyMatch(listener -> listener.requiresPostCommitHandling(persister));
-    }
-
-    @Override
-    public void onPostInsert(PostInsertEvent event) {
-        defer(() -> inserts.forEach(listener -> listener.onPostInsert(event)), () -> onPostInsertCommitFailed(event));
-    }
-
-    @Override
-    public void onPostInsertCommitFailed(PostInsertEvent event) {
-        for (PostInsertEventListener listener : inserts) {
-            if (listener instanceof PostCommitInsertEventListener aware) {
-                aware.onPostInsertCommitFailed(event);
-            } else {
-                listener.onPostInsert(event);
-            }
-        }
-    }
-
-    @Override
-    public void onPostUpdate(PostUpdateEvent event) {
-        defer(() -> updates.forEach(listener -> listener.onPostUpdate(event)), () -> onPostUpdateCommitFailed(event));
-    }
-
-    @Override
-    public void onPostUpdateCommitFailed(PostUpdateEvent event) {
-        for (PostUpdateEventListener listener : updates) {
-            if (listener instanceof PostCommitUpdateEventListener aware) {
-                aware.onPostUpdateCommitFailed(event);
-            } else {
-                listener.onPostUpdate(event);
-            }
-        }
-    }
-
-    @Override
-    public void onPostDelete(PostDeleteEvent event) {
-        defer(() -> deletes.forEach(listener -> listener.onPostDelete(event)), () -> onPostDeleteCommitFailed(event));
-    }
-
-    @Override
-    public void onPostDeleteCommitFailed(PostDeleteEvent event) {
-        for (PostDeleteEventListener listener : deletes) {
-            if (listener instanceof PostCommitDeleteEventListener aware) {
-                aware.onPostDeleteCommitFailed(event);
-            } else {
-                listener.onPostDelete(event);
-            }
-        }
-    }
-
-    private void defer(Runnable committed, Runnable failed) {
+    /** Runs one of the actions at the outcome if this thread is in a unit of work, and otherwise the first one now. */
+    private static void atOutcome(UnitOfWorkTracker units, Runnable committed, Runnable failed) {
         if (units.position() != WorkPosition.IN_UNIT) {
             committed.run();
             return;
@@ -128,5 +68,89 @@ public final class PostCommitListeners
                 (status == STATUS_COMMITTED ? committed : failed).run();
             }
         });
+    }
+
+    private record Inserts(List<PostInsertEventListener> listeners, UnitOfWorkTracker units)
+            implements PostCommitInsertEventListener {
+
+        @Override
+        public boolean requiresPostCommitHandling(EntityPersister persister) {
+            return listeners.stream().anyMatch(listener -> listener.requiresPostCommitHandling(persister));
+        }
+
+        @Override
+        public void onPostInsert(PostInsertEvent event) {
+            atOutcome(
+                    units,
+                    () -> listeners.forEach(listener -> listener.onPostInsert(event)),
+                    () -> onPostInsertCommitFailed(event));
+        }
+
+        @Override
+        public void onPostInsertCommitFailed(PostInsertEvent event) {
+            for (PostInsertEventListener listener : listeners) {
+                if (listener instanceof PostCommitInsertEventListener aware) {
+                    aware.onPostInsertCommitFailed(event);
+                } else {
+                    listener.onPostInsert(event);
+                }
+            }
+        }
+    }
+
+    private record Updates(List<PostUpdateEventListener> listeners, UnitOfWorkTracker units)
+            implements PostCommitUpdateEventListener {
+
+        @Override
+        public boolean requiresPostCommitHandling(EntityPersister persister) {
+            return listeners.stream().anyMatch(listener -> listener.requiresPostCommitHandling(persister));
+        }
+
+        @Override
+        public void onPostUpdate(PostUpdateEvent event) {
+            atOutcome(
+                    units,
+                    () -> listeners.forEach(listener -> listener.onPostUpdate(event)),
+                    () -> onPostUpdateCommitFailed(event));
+        }
+
+        @Override
+        public void onPostUpdateCommitFailed(PostUpdateEvent event) {
+            for (PostUpdateEventListener listener : listeners) {
+                if (listener instanceof PostCommitUpdateEventListener aware) {
+                    aware.onPostUpdateCommitFailed(event);
+                } else {
+                    listener.onPostUpdate(event);
+                }
+            }
+        }
+    }
+
+    private record Deletes(List<PostDeleteEventListener> listeners, UnitOfWorkTracker units)
+            implements PostCommitDeleteEventListener {
+
+        @Override
+        public boolean requiresPostCommitHandling(EntityPersister persister) {
+            return listeners.stream().anyMatch(listener -> listener.requiresPostCommitHandling(persister));
+        }
+
+        @Override
+        public void onPostDelete(PostDeleteEvent event) {
+            atOutcome(
+                    units,
+                    () -> listeners.forEach(listener -> listener.onPostDelete(event)),
+                    () -> onPostDeleteCommitFailed(event));
+        }
+
+        @Override
+        public void onPostDeleteCommitFailed(PostDeleteEvent event) {
+            for (PostDeleteEventListener listener : listeners) {
+                if (listener instanceof PostCommitDeleteEventListener aware) {
+                    aware.onPostDeleteCommitFailed(event);
+                } else {
+                    listener.onPostDelete(event);
+                }
+            }
+        }
     }
 }
