@@ -29,7 +29,7 @@ public final class IsolationControl {
         void at(int level) throws SQLException;
     }
 
-    /** Null once the application has used the transaction. */
+    /** Restarts the current transaction, or is null once the application has used it. */
     private @Nullable Restart restart;
 
     private boolean declared;
@@ -66,10 +66,10 @@ public final class IsolationControl {
         return USES.contains(method.getName());
     }
 
-    /** Returns the result of a connection's method. Metadata is observed, because it leads to the driver's connection. */
-    public @Nullable Object observe(@Nullable Object result) {
-        if (restart == null || !(result instanceof DatabaseMetaData metadata)) {
-            return result;
+    /** Returns a view of the metadata that notices when the application reaches the driver's connection through it. */
+    public DatabaseMetaData observe(DatabaseMetaData metadata) {
+        if (!canChange()) {
+            return metadata;
         }
         return JdbcProxies.of(DatabaseMetaData.class, metadata, (self, method, args) -> {
             if (method.getName().equals("getConnection") || method.getName().equals("unwrap")) {

@@ -56,7 +56,7 @@ final class SessionConnectionHandler implements InvocationHandler {
             }
             case "unwrap" -> asksForSession ? session : forward(method, args);
             case "isWrapperFor" -> asksForSession ? (Object) true : forward(method, args);
-            case "getMetaData" -> session.isolationControl().observe(forward(method, args));
+            case "getMetaData" -> session.isolationControl().observe(physical.getMetaData());
             case "getAutoCommit" -> {
                 session.restoreAutoCommit();
                 yield session.isInBranch() ? false : forward(method, args);

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The SDK's wrapper of a statement. It intercepts only the methods that submit SQL. Parameters are passed on by direct
  * calls, and result sets are not wrapped.
+ *
+ * <p>JDBC has some twenty such methods, and all are treated alike. They are therefore selected by their names, and each
+ * reaches the {@link SqlHandler} as a {@link Call}.
  */
 public final class InterceptedStatement {
 
@@ -24,7 +27,10 @@ public final class InterceptedStatement {
     }
 
     private final Statement target;
+
+    /** The SQL of a prepared statement, or an empty text for a plain one. */
     private final String prepared;
+
     private @Nullable SqlText preparedText;
 
     private InterceptedStatement(Statement target, String prepared) {
@@ -39,23 +45,28 @@ public final class InterceptedStatement {
      */
     public static @Nullable Object wrap(
             @Nullable Object result, Object connection, Method method, Object @Nullable [] args, SqlHandler handler) {
-        if (!(result instanceof Statement target)) {
-            return result;
-        }
-        InterceptedStatement statement = new InterceptedStatement(target, sqlOf(args));
+        return result instanceof Statement target
+                ? proxy(method.getReturnType(), target, sqlOf(args, ""), connection, handler)
+                : result;
+    }
+
+    /** Returns a proxy of the statement that has the given JDBC interface. */
+    static <T> T proxy(Class<T> type, Statement target, String prepared, Object connection, SqlHandler handler) {
+        InterceptedStatement statement = new InterceptedStatement(target, prepared);
         return PROXIES.of(
-                method.getReturnType(),
+                type,
                 target,
                 (self, called, arguments) -> called.getName().equals("getConnection")
                         ? connection
                         : handler.handle(statement.new Call(called, arguments)));
     }
 
-    /** Returns the SQL among the arguments of a connection's method, or an empty text. */
-    public static String sqlOf(Object @Nullable [] args) {
-        return args != null && args[0] instanceof String sql ? sql : "";
+    /** Returns the SQL among the arguments of a JDBC method, where it always comes first. */
+    private static String sqlOf(Object @Nullable [] args, String otherwise) {
+        return args != null && args[0] instanceof String sql ? sql : otherwise;
     }
 
+    /** One call of {@code addBatch} or of an {@code execute} method, which has not reached the driver yet. */
     public final class Call {
 
         private final Method method;
@@ -72,7 +83,7 @@ public final class InterceptedStatement {
 
         /** Returns the SQL that the call passes, or else that of the prepared statement, or else an empty text. */
         public String sql() {
-            return args != null && args[0] instanceof String given ? given : prepared;
+            return sqlOf(args, prepared);
         }
 
         /** Returns the classification of the {@link #sql}. */

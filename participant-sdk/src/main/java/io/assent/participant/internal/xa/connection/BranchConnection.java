@@ -3,113 +3,93 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.StatementDeadline;
-import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
+import io.assent.participant.internal.jdbc.sql.ForwardingSubclass;
+import io.assent.participant.internal.jdbc.sql.InterceptedConnection;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
-import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
-import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
-import java.util.Objects;
+import java.sql.SQLWarning;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A handle on the connection of a branch, as the application sees it. Only the coordinator's decision ends a branch,
- * so {@code commit} and {@code close} do not reach the database. Only the transaction manager may call {@code commit}
- * after a change. Savepoints work as usual.
+ * so {@code commit}, {@code rollback} and {@code close} do not reach the database. Savepoints work as usual.
+ *
+ * <p>After a change, only the transaction manager may call {@code commit}. The application's own {@code commit} or
+ * {@code rollback} aborts the transaction, because the application would otherwise take its change for stored or undone.
+ *
+ * <p>The methods that this class does not override go to {@link BranchSession#forward}.
  */
-final class BranchConnection {
+abstract class BranchConnection extends InterceptedConnection {
+
+    private static final ForwardingSubclass<BranchConnection> SUBCLASS = ForwardingSubclass.toHandler(
+            BranchConnection.class, (self, method, args) -> ((BranchConnection) self).session.forward(method, args));
 
     private final BranchSession session;
-    private final Connection proxy;
     private final StatementDeadline deadline = new StatementDeadline();
 
     /** Whether the handle was opened during the manager's commit, for example by an entity listener. */
     private final boolean openedDuringCommit;
 
-    private boolean closed;
-
-    /** Whether this handle has changed data since its last {@code commit}. */
-    private boolean changed;
-
-    /** Whether this handle has run SQL, or has exposed the driver's connection, in a way that may change data. */
-    private boolean mayHaveChanged;
-
     /**
-     * Whether a library has opened this handle that skips its own rollback unless it finds auto-commit mode. That mode
-     * is then imitated, so that the rollback is seen. The library's commit leaves its work in the branch.
+     * Whether Jdbi has opened this handle. Jdbi skips its own rollback unless it finds auto-commit mode, so the handle
+     * imitates that mode in order to see the rollback. Jdbi's commit leaves its work in the branch.
      */
     private final boolean imitatesAutoCommit;
 
     private boolean autoCommit;
 
-    BranchConnection(BranchSession session) {
-        this.imitatesAutoCommit = session.firstHandle() != null && KnownCaller.JDBI.isOnStack();
-        this.autoCommit = imitatesAutoCommit;
+    /** Whether the application has closed this handle. */
+    private boolean released;
+
+    /** Whether this handle has changed data since its last {@code commit}. */
+    private boolean changed;
+
+    /** Like {@link #changed}, but also set if a query has called a function or the driver's connection was exposed. */
+    private boolean mayHaveChanged;
+
+    BranchConnection(BranchSession session, boolean imitatesAutoCommit) {
         this.session = session;
         this.openedDuringCommit = session.isCommitting();
-        this.proxy = JdbcProxies.of(Connection.class, "connection of a branch", this::onConnection);
+        this.imitatesAutoCommit = imitatesAutoCommit;
+        this.autoCommit = imitatesAutoCommit;
     }
 
-    Connection proxy() {
-        return proxy;
+    /** Returns a new handle on the session's connection. */
+    static BranchConnection open(BranchSession session) {
+        boolean openedByJdbi = session.firstHandle() != null && KnownCaller.JDBI.isOnStack();
+        return SUBCLASS.newInstance(session, openedByJdbi);
     }
 
-    boolean isClosed() {
-        return closed;
+    @Override
+    protected <S extends Statement> S newStatement(String sql, ConnectionCall<S> creation) throws SQLException {
+        return session.call(creation);
     }
 
-    private @Nullable Object onConnection(Object self, Method method, Object @Nullable [] args) throws Throwable {
-        Object argument = args == null ? null : args[0];
-        switch (method.getName()) {
-            case "isClosed" -> {
-                return session.isEnded();
-            }
-            case "getAutoCommit" -> {
-                return autoCommit;
-            }
-            case "setAutoCommit" -> autoCommit = imitatesAutoCommit && Boolean.TRUE.equals(argument);
-            case "setReadOnly", "clearWarnings" -> {}
-            case "getWarnings" -> {
-                // Hibernate asks when it releases a connection, which must not open the branch.
-                return session.isUsed() ? delegate(method, args) : null;
-            }
-            case "close", "abort" -> close();
-            case "commit" -> commit();
-            case "setTransactionIsolation" -> session.checkIsolation((Integer) Objects.requireNonNull(argument));
-            default -> {
-                boolean own = argument == BranchSession.class
-                        || argument == InterceptedDataSource.class
-                        || argument == IsolationControl.class
-                        || argument == StatementDeadline.class;
-                return own ? unwrap(method, argument) : delegate(method, args);
-            }
-        }
-        return null;
+    @Override
+    protected @Nullable Object onStatement(Call call) throws Throwable {
+        SqlText sql = call.text();
+        session.check(call, sql);
+        Object result = call.addsToBatch()
+                ? call.proceed()
+                : deadline.execute(call.statement(), () -> session.execute(call, sql));
+        changed = changed || sql.effect() == SqlEffect.CHANGES;
+        mayHaveChanged = mayHaveChanged || changed || sql.callsFunctions();
+        return result;
     }
 
-    private Object unwrap(Method method, @Nullable Object type) throws SQLException {
-        if (!"unwrap".equals(method.getName())) {
-            return true;
-        }
-        if (type == IsolationControl.class) {
-            return session.xaSession().isolationControl();
-        }
-        return type == StatementDeadline.class ? deadline : session;
-    }
-
-    private void close() {
-        if (!closed) {
-            closed = true;
-            session.released(this);
-        }
-    }
-
-    private void commit() throws Throwable {
-        if (session.isCommitting() && !openedDuringCommit) {
+    @Override
+    public void commit() throws SQLException {
+        boolean calledByManager = session.isCommitting() && !openedDuringCommit;
+        if (calledByManager) {
             session.managerCommits();
             if (mayHaveChanged) {
                 session.beforeCommit();
@@ -126,7 +106,8 @@ final class BranchConnection {
         mayHaveChanged = false;
     }
 
-    private void rollBack() {
+    @Override
+    public void rollback() {
         if (mayHaveChanged && session.failure.violation() == null) {
             session.failure.recordViolation(
                     "the application called rollback() on the branch's connection. Use a savepoint to undo"
@@ -134,27 +115,120 @@ final class BranchConnection {
         }
     }
 
-    private @Nullable Object delegate(Method method, Object @Nullable [] args) throws Throwable {
-        if (args == null && "rollback".equals(method.getName())) {
-            rollBack();
-            return null;
-        }
-        if (session.isEnded()
-                && (method.getName().equals("setSchema") || method.getName().equals("setCatalog"))) {
-            return null; // A wrapper resets the schema, which the session has restored already.
-        }
-        mayHaveChanged = mayHaveChanged || "unwrap".equals(method.getName());
-        return InterceptedStatement.wrap(session.onConnection(method, args), proxy, method, args, this::onStatement);
+    @Override
+    public void rollback(Savepoint savepoint) throws SQLException {
+        session.run(() -> session.connection().rollback(savepoint));
+        session.rolledBackTo(savepoint);
     }
 
-    private @Nullable Object onStatement(Call call) throws Throwable {
-        SqlText sql = call.text();
-        session.check(call, sql);
-        Object result = call.addsToBatch()
-                ? call.proceed()
-                : deadline.execute(call.statement(), () -> session.execute(call, sql));
-        changed = changed || sql.effect() == SqlEffect.CHANGES;
-        mayHaveChanged = mayHaveChanged || changed || sql.callsFunctions();
-        return result;
+    @Override
+    public Savepoint setSavepoint() throws SQLException {
+        Savepoint savepoint = session.call(Connection::setSavepoint);
+        session.savepointSet(savepoint);
+        return savepoint;
+    }
+
+    @Override
+    public Savepoint setSavepoint(String name) throws SQLException {
+        Savepoint savepoint = session.call(target -> target.setSavepoint(name));
+        session.savepointSet(savepoint);
+        return savepoint;
+    }
+
+    @Override
+    public boolean getAutoCommit() {
+        return autoCommit;
+    }
+
+    @Override
+    public void setAutoCommit(boolean enabled) {
+        autoCommit = imitatesAutoCommit && enabled;
+    }
+
+    /** Has no effect, because the same connection also serves the units that write. */
+    @Override
+    public void setReadOnly(boolean readOnly) {}
+
+    @Override
+    public void setTransactionIsolation(int level) throws SQLException {
+        session.checkIsolation(level);
+    }
+
+    @Override
+    public void setSchema(String schema) throws SQLException {
+        session.selectSchema(() -> session.connection().setSchema(schema));
+    }
+
+    @Override
+    public void setCatalog(String catalog) throws SQLException {
+        session.selectSchema(() -> session.connection().setCatalog(catalog));
+    }
+
+    @Override
+    public DatabaseMetaData getMetaData() throws SQLException {
+        return session.metaData();
+    }
+
+    /** Hibernate asks for warnings when it releases a connection, which must not open the branch. */
+    @Override
+    public @Nullable SQLWarning getWarnings() throws SQLException {
+        return session.isUsed() ? session.call(Connection::getWarnings) : null;
+    }
+
+    @Override
+    public void clearWarnings() {}
+
+    @Override
+    public boolean isWrapperFor(Class<?> type) throws SQLException {
+        return type == BranchSession.class
+                || type == InterceptedDataSource.class
+                || type == IsolationControl.class
+                || type == StatementDeadline.class
+                || session.call(target -> target.isWrapperFor(type));
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // InterceptedDataSource is only a marker, for which the session stands.
+    public <T> T unwrap(Class<T> type) throws SQLException {
+        if (type == BranchSession.class || type == InterceptedDataSource.class) {
+            return (T) session;
+        }
+        if (type == IsolationControl.class) {
+            return type.cast(session.xaSession().isolationControl());
+        }
+        if (type == StatementDeadline.class) {
+            return type.cast(deadline);
+        }
+        mayHaveChanged = true;
+        return session.exposeDriver(type);
+    }
+
+    @Override
+    public void close() {
+        if (!released) {
+            released = true;
+            session.released(this);
+        }
+    }
+
+    @Override
+    public void abort(Executor executor) {
+        close();
+    }
+
+    /** Returns whether the session has ended. Until then, even a {@linkplain #isReleased released} handle works. */
+    @Override
+    public boolean isClosed() {
+        return session.isEnded();
+    }
+
+    /** Returns whether the application has closed this handle. */
+    boolean isReleased() {
+        return released;
+    }
+
+    @Override
+    public String toString() {
+        return "connection of a branch";
     }
 }

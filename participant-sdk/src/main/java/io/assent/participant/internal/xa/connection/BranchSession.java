@@ -8,14 +8,19 @@ import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.jdbc.sql.InterceptedConnection.ConnectionCall;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
+import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.protocol.AbortReason;
 import java.lang.reflect.Method;
+import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -54,9 +59,17 @@ public abstract class BranchSession {
     private volatile @Nullable Statement running;
     private volatile boolean ended;
 
-    /** The branch's permit, once a statement has run. The pooled session may have another one by now. */
+    /**
+     * The branch's permit, through which other threads see and cancel its statements, or null until one has run. It is
+     * kept here, because the pooled session may already serve another branch when the deadline passes.
+     */
     private volatile @Nullable BranchPermit permit;
 
+    /**
+     * Creates a session without using the branch.
+     *
+     * @param connection supplies the branch's connection. It is called when the connection is first needed
+     */
     BranchSession(Supplier<Connection> connection, DatabaseTraits traits) {
         this.connection = SingletonSupplier.of(connection)::obtain;
         this.traits = traits;
@@ -85,24 +98,33 @@ public abstract class BranchSession {
     /** Called when the transaction manager commits its connection, after its last flush. */
     void managerCommits() {}
 
+    /** Called when the application has set a savepoint. */
+    void savepointSet(Savepoint savepoint) {}
+
+    /** Called when the application has rolled back to a savepoint. */
+    void rolledBackTo(Savepoint savepoint) {}
+
     /**
      * Returns a new handle.
      *
      * @param user the user that the application requested, or null
      */
     public Connection open(@Nullable String user) throws SQLException {
-        if (user != null
-                && !user.equalsIgnoreCase(
-                        connection().getMetaData().getUserName().split("@", -1)[0])) {
+        if (user != null && !user.equalsIgnoreCase(connectedUser())) {
             abandon();
             throw new SQLException("A branch cannot switch to the database user \"" + user + "\", because it uses one"
                     + " connection. Connect as the pool's user and use SET ROLE instead.");
         }
-        BranchConnection handle = new BranchConnection(this);
+        BranchConnection handle = BranchConnection.open(this);
         if (firstHandle == null) {
             firstHandle = handle;
         }
-        return handle.proxy();
+        return handle;
+    }
+
+    /** Returns the name of the database user, without the host that a driver may append. */
+    private String connectedUser() throws SQLException {
+        return connection().getMetaData().getUserName().split("@", -1)[0];
     }
 
     /** Returns the first handle, if there is one. In a unit, it belongs to the transaction manager. */
@@ -141,29 +163,58 @@ public abstract class BranchSession {
         return ended;
     }
 
-    /** Calls a method of the branch's connection. */
+    /** Calls a method of the branch's connection, unless the session has ended or failed. */
+    <T extends @Nullable Object> T call(ConnectionCall<T> call) throws SQLException {
+        return resultOf(() -> whileUsable(() -> call.on(connection())));
+    }
+
+    /** Like {@link #call}, for work without a result. */
+    void run(JdbcCall work) throws SQLException {
+        resultOf(() -> whileUsable(() -> {
+            work.run();
+            return null;
+        }));
+    }
+
+    /** Like {@link #call}, for the JDBC methods that {@link BranchConnection} does not override. */
     @Nullable
-    Object onConnection(Method method, Object @Nullable [] args) throws Throwable {
-        if (method.getName().equals("getMetaData") && isUsed() && !ended) {
-            // Spring asks for the database's name to translate the very error that has made the session unusable.
-            return exclusively(() -> connection().getMetaData());
+    Object forward(Method method, Object[] args) throws Throwable {
+        return whileUsable(() -> JdbcProxies.forward(connection(), method, args));
+    }
+
+    /** Returns the metadata even after a failure, because Spring needs the database's name to translate that failure. */
+    DatabaseMetaData metaData() throws SQLException {
+        if (isUsed() && !ended) {
+            return resultOf(() -> exclusively(() -> connection().getMetaData()));
         }
-        return whileUsable(() -> {
-            if (method.getName().equals("setSchema") || method.getName().equals("setCatalog")) {
-                tenant().settings().saveSchema();
-            } else if (method.getName().equals("unwrap")) {
-                xaSession().insertDeferredRow(); // Statements on the driver's connection are not intercepted.
-            }
-            return JdbcProxies.forward(connection(), method, args);
+        return call(Connection::getMetaData);
+    }
+
+    /** Runs a call of {@code setSchema} or {@code setCatalog}, and saves the current schema for {@link #end}. */
+    void selectSchema(JdbcCall selection) throws SQLException {
+        if (ended) {
+            return; // A wrapper resets the schema, which the session has restored already.
+        }
+        run(() -> {
+            tenant().settings().saveSchema();
+            selection.run();
+        });
+    }
+
+    /**
+     * Unwraps the branch's connection. The SDK does not see the statements on the driver's connection, so a postponed
+     * insert of the branch's row cannot wait for them.
+     */
+    <T> T exposeDriver(Class<T> type) throws SQLException {
+        return call(target -> {
+            xaSession().insertDeferredRow();
+            return target.unwrap(type);
         });
     }
 
     /** Does what the database would do at the commit of a local transaction that has changed data. */
-    void beforeCommit() throws Throwable {
-        whileUsable(() -> {
-            tenant().settings().beforeCommit();
-            return null;
-        });
+    void beforeCommit() throws SQLException {
+        run(() -> tenant().settings().beforeCommit());
     }
 
     /** Checks SQL before it is executed or added to a batch. */
@@ -196,25 +247,30 @@ public abstract class BranchSession {
                     xaSession().insertDeferredRow();
                 }
                 tenant().beforeStatement(sql, xaSession());
-                // The permit shows the statement to the detection of deadlocks between services.
-                BranchPermit own = xaSession().permit();
-                permit = own;
-                own.begin(endWait());
-                try {
-                    failure.checkUsable(xaSession); // Either timeOut() sees the statement, or this sees the timeout.
-                    return call.proceed();
-                } catch (SQLException e) {
-                    xaSession().recordFailure(e);
-                    throw e;
-                } finally {
-                    own.end();
-                }
+                return executeUnderPermit(call);
             });
         } finally {
             running = null;
         }
     }
 
+    /** Executes a statement, and shows it through the permit to the detection of deadlocks between services. */
+    private @Nullable Object executeUnderPermit(Call call) throws Throwable {
+        BranchPermit current = xaSession().permit();
+        permit = current;
+        current.begin(endWait());
+        try {
+            failure.checkUsable(xaSession); // Either timeOut() sees the statement, or this sees the timeout.
+            return call.proceed();
+        } catch (SQLException e) {
+            xaSession().recordFailure(e);
+            throw e;
+        } finally {
+            current.end();
+        }
+    }
+
+    /** Makes a call unless the session has ended or failed, and records its error. */
     private @Nullable Object whileUsable(ThrowingCall call) throws Throwable {
         if (ended) {
             throw new SQLException(
@@ -227,6 +283,18 @@ public abstract class BranchSession {
         } catch (SQLException e) {
             failure.record(e);
             throw failure.explain(e, xaSession);
+        }
+    }
+
+    /** Runs an untyped call for a JDBC method, which may throw no checked exception but {@link SQLException}. */
+    @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // The caller knows the call's type.
+    private static <T extends @Nullable Object> T resultOf(ThrowingCall call) throws SQLException {
+        try {
+            return (T) call.run();
+        } catch (SQLException | RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new UndeclaredThrowableException(e);
         }
     }
 
@@ -250,7 +318,7 @@ public abstract class BranchSession {
     public void cancel() {
         failure.recordCancellation();
         try {
-            // The check can take a moment, so the statement is read again afterwards.
+            // canCancel() may open a connection, so the statement is read again afterwards.
             Statement current = running != null && xaSession().canCancel() ? running : null;
             if (current != null) {
                 current.cancel();
@@ -268,11 +336,12 @@ public abstract class BranchSession {
      */
     boolean timeOut() {
         failure.recordTimeout();
-        BranchPermit own = permit;
-        BranchPermit.Activity activity = own == null ? null : own.activity();
-        if (own != null) {
-            own.cancel(activity, Rejections.TIMED_OUT);
+        BranchPermit current = permit;
+        if (current == null) {
+            return false;
         }
+        BranchPermit.Activity activity = current.activity();
+        current.cancel(activity, Rejections.TIMED_OUT);
         return activity != null;
     }
 

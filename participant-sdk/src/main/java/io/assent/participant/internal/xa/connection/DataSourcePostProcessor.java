@@ -38,7 +38,7 @@ public record DataSourcePostProcessor(UnitOfWorkTracker units, ReplicaDetector r
         }
         return SPRING_JDBC && interceptTarget(dataSource, name)
                 ? bean
-                : WatchedDataSource.watch(dataSource, name, units, replicas);
+                : DataSourceProxies.watch(dataSource, name, units, replicas);
     }
 
     private boolean interceptTarget(DataSource dataSource, String name) {
@@ -49,7 +49,7 @@ public record DataSourcePostProcessor(UnitOfWorkTracker units, ReplicaDetector r
         DelegatingDataSource last = DataSourceChain.lastDelegating(dataSource);
         if (last != null) {
             last.setTargetDataSource(
-                    WatchedDataSource.watch(Objects.requireNonNull(last.getTargetDataSource()), name, units, replicas));
+                    DataSourceProxies.watch(Objects.requireNonNull(last.getTargetDataSource()), name, units, replicas));
         }
         return last != null;
     }

@@ -25,13 +25,18 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.DirectFieldAccessor;
 
 /**
- * Supports the router of baomidou's dynamic-datasource, whose primary pool is the participant's database. This class
- * runs only if that library is present.
+ * Supports the router of baomidou's dynamic-datasource, and runs only if that library is present. The router maps keys
+ * to data sources, its <em>entries</em>, and {@code @DS} puts a key on the thread. The primary entry is the participant's
+ * database. This class acts at three points:
  *
- * <p>The router's pools are not beans, so this class intercepts them inside the router. It also guards two annotations
- * that silently lose their effect in a Spring transaction, and so when a caller becomes a branch or a step. The
- * statements of a {@code @DS} method would run in the wrong database, and those of a failed {@code @DSTransactional}
- * method would not be rolled back.
+ * <ol>
+ *   <li>At startup, it intercepts the pools inside the router, because they are not beans.
+ *   <li>When a thread with a branch opens a connection, it selects the primary in place of a replica, which would not
+ *       show the branch's changes.
+ *   <li>Before each statement, it rejects the use of two annotations that silently lose their effect in a Spring
+ *       transaction, and so when a caller becomes a branch or a saga step. The statements of a {@code @DS} method would
+ *       run in the wrong database, and those of a failed {@code @DSTransactional} method would not be rolled back.
+ * </ol>
  */
 final class DynamicRouter {
 
@@ -43,8 +48,8 @@ final class DynamicRouter {
     private final DynamicRoutingDataSource router;
     private final UnitOfWorkTracker units;
 
-    /** The primary pool, or null unless the router is a participant's data source. */
-    private volatile @Nullable WatchedDataSource primary;
+    /** The interception of the primary pool, or null unless the router is a participant's data source. */
+    private volatile @Nullable WatchedDataSource participantSource;
 
     private DynamicRouter(DynamicRoutingDataSource router, UnitOfWorkTracker units) {
         this.router = router;
@@ -56,15 +61,17 @@ final class DynamicRouter {
         DynamicRoutingDataSource router = (DynamicRoutingDataSource) target;
         router.getDataSources()
                 .replaceAll((name, entry) ->
-                        intercept(entry, pool -> WatchedDataSource.watch(pool, name, units, replicas)));
+                        intercept(entry, pool -> DataSourceProxies.watch(pool, name, units, replicas)));
+        // A group has its own references to its members.
         for (GroupDataSource group : router.getGroupDataSources().values()) {
             group.getDataSourceMap().replaceAll(router.getDataSources()::getOrDefault);
         }
         DynamicRouter guards = new DynamicRouter(router, units);
         proxy.addAdvice((MethodInterceptor)
-                call -> call.getMethod().getName().equals("getConnection") ? guards.connection(call) : call.proceed());
+                call -> DataSourceProxies.opensConnection(call) ? guards.connection(call) : call.proceed());
     }
 
+    /** Returns the entry with its pool intercepted. An {@link ItemDataSource} is the library's own wrapper of a pool. */
     private static DataSource intercept(DataSource entry, UnaryOperator<DataSource> watch) {
         if (!(entry instanceof ItemDataSource item)) {
             return watch.apply(entry);
@@ -94,64 +101,67 @@ final class DynamicRouter {
                     "Set spring.datasource.dynamic.primary to one of "
                             + new TreeSet<>(group.getDataSourceMap().keySet()) + ".");
         }
-        primary = pool;
+        participantSource = pool;
     }
 
+    /** Opens a connection of the selected entry. A thread with a branch gets the primary if that has the same data. */
     private Connection connection(MethodInvocation call) throws SQLException {
-        WatchedDataSource own = primary;
-        if (own == null || !own.readsFromBranch() || !mustUsePrimary(own)) {
-            return open(call);
+        WatchedDataSource participant = participantSource;
+        if (participant == null || !participant.readsFromBranch()) {
+            return openSelected(call);
         }
+        if (isInDsTransactional()) {
+            throw dsTransactionalError(); // The router would keep the connection, and hide its commit and its close.
+        }
+        DataSource entry = router.getDataSource(currentKey());
+        DataSource selected = poolOf(entry);
+        if (RoutedPools.hasSamePool(selected, primaryPool())) {
+            // A wrapper of the primary must run, because it may select a tenant on the branch's connection.
+            boolean wrapsPrimary = !RoutedPools.isSame(selected, primaryPool());
+            return wrapsPrimary ? openSelected(call) : openPrimary(call);
+        }
+        if (participant.hasReplica(selected)) {
+            return openPrimary(call);
+        }
+        // An entry that the library has not created may be the bean of another participant, which decides for itself.
+        if (entry instanceof ItemDataSource && units.position() == WorkPosition.IN_UNIT) {
+            throw otherDatabaseError(currentKey(), participant);
+        }
+        return openSelected(call);
+    }
+
+    private Connection openPrimary(MethodInvocation call) throws SQLException {
         DynamicDataSourceContextHolder.push(PRIMARY);
         try {
-            return open(call);
+            return openSelected(call);
         } finally {
             DynamicDataSourceContextHolder.poll();
         }
     }
 
-    private Connection open(MethodInvocation call) throws SQLException {
+    private Connection openSelected(MethodInvocation call) throws SQLException {
         String key = currentKey();
-        Connection connection = WatchedDataSource.proceed(call);
-        return RoutedConnection.of(connection, this, sql -> check(connection, key, sql));
+        Connection connection = DataSourceProxies.proceed(call);
+        return RoutedConnection.of(connection, this, sql -> checkStatement(connection, key, sql));
     }
 
-    /** Returns whether the selected pool has the primary's data, but would not show the branch's changes. */
-    private boolean mustUsePrimary(WatchedDataSource own) throws SQLException {
-        if (isInRouterTransaction()) {
-            throw routerTransaction(); // The router would keep the connection, and hide its commit and its close.
-        }
-        DataSource selected = router.getDataSource(currentKey());
-        if (RoutedPools.hasSamePool(poolOf(selected), primaryPool())) {
-            // A wrapper of the primary must run, because it may select a tenant on the branch's connection.
-            return RoutedPools.isSame(poolOf(selected), primaryPool());
-        }
-        if (own.hasReplica(poolOf(selected))) {
-            return true;
-        }
-        // Any other entry may be the bean of an additional participant, and then decides for itself.
-        if (selected instanceof ItemDataSource && units.position() == WorkPosition.IN_UNIT) {
-            throw otherDatabase(currentKey(), own);
-        }
-        return false;
-    }
-
-    /** Rejects a statement for which one of the router's annotations has lost its effect. */
-    private void check(Connection connection, String openedWith, String sql) throws SQLException {
-        WatchedDataSource own = primary;
-        if (own == null) {
+    /**
+     * Rejects a statement for which one of the router's annotations has lost its effect.
+     *
+     * @param openedWith the key that the thread had when it opened the connection
+     */
+    private void checkStatement(Connection connection, String openedWith, String sql) throws SQLException {
+        WatchedDataSource participant = participantSource;
+        if (participant == null) {
             return;
         }
-        if (isInRouterTransaction()
-                && (RoutedConnection.isEnclosed(connection) || mustBeEnclosed(own))
+        if (isInDsTransactional()
+                && writesNeedSpringTransaction(connection, participant)
                 && SqlEffect.of(sql) == SqlEffect.CHANGES) {
-            throw routerTransaction();
+            throw dsTransactionalError();
         }
         String key = currentKey();
-        // Without a transaction, the application has chosen the database when it took the connection.
-        if (key.equals(openedWith)
-                || !RoutedConnection.isEnclosed(connection)
-                || (key.equals(PRIMARY) && connection.getAutoCommit())) {
+        if (key.equals(openedWith) || keepsItsDatabaseAnyway(connection, key)) {
             return;
         }
         DataSource selected = poolOf(router.getDataSource(key));
@@ -164,14 +174,29 @@ final class DynamicRouter {
                     + "\", and cannot switch to another. Remove @DS(\"" + openedWith
                     + "\") from the method that begins it.");
         }
-        if (!own.canReplace(selected, actual, connection, sql)) {
-            throw otherDatabase(key, own);
+        if (!participant.canReplace(selected, actual, connection, sql)) {
+            throw otherDatabaseError(key, participant);
         }
     }
 
-    /** Returns whether a write made now would have to be part of a branch or of a step that is beginning. */
-    private static boolean mustBeEnclosed(WatchedDataSource own) {
-        return TransactionContext.current() == null ? WriteConfinement.awaitsFirstWrite() : !own.mayChange();
+    /** Returns whether a write made now would have to be part of the Spring transaction of a branch or a saga step. */
+    private static boolean writesNeedSpringTransaction(Connection connection, WatchedDataSource participant) {
+        if (RoutedConnection.isEnclosed(connection)) {
+            return true;
+        }
+        if (TransactionContext.current() == null) {
+            return WriteConfinement.awaitsFirstWrite(); // A step is beginning.
+        }
+        return !participant.outsideRules().mayChange();
+    }
+
+    /**
+     * Returns whether the statement would use this connection without the SDK too. Outside the SDK's transactions, the
+     * application has chosen the database when it took the connection. The same holds for a connection in auto-commit
+     * mode, once the thread has no key any more.
+     */
+    private static boolean keepsItsDatabaseAnyway(Connection connection, String key) throws SQLException {
+        return !RoutedConnection.isEnclosed(connection) || (key.equals(PRIMARY) && connection.getAutoCommit());
     }
 
     private DataSource primaryPool() {
@@ -186,19 +211,19 @@ final class DynamicRouter {
         return Objects.requireNonNullElse(DynamicDataSourceContextHolder.peek(), PRIMARY);
     }
 
-    private static boolean isInRouterTransaction() {
+    private static boolean isInDsTransactional() {
         return com.baomidou.dynamic.datasource.tx.TransactionContext.getXID() != null;
     }
 
-    private static WorkOutsideBranchException routerTransaction() {
+    private static WorkOutsideBranchException dsTransactionalError() {
         return new WorkOutsideBranchException("A @DSTransactional method cannot take part in a distributed transaction"
                 + " or a saga step, because it commits and rolls back without Spring's transaction manager. Replace"
                 + " the annotation with @Transactional(rollbackFor = Exception.class).");
     }
 
-    private static WorkOutsideBranchException otherDatabase(String key, WatchedDataSource own) {
+    private static WorkOutsideBranchException otherDatabaseError(String key, WatchedDataSource participant) {
         return new WorkOutsideBranchException("@DS selects the data source \"" + key + "\", but the participant's"
-                + " database is \"" + own.name() + "\". If the service changes only \"" + key + "\", set"
+                + " database is \"" + participant.name() + "\". If the service changes only \"" + key + "\", set"
                 + " spring.datasource.dynamic.primary=" + key
                 + ". For queries, and for writes that may survive an abort, add"
                 + " @Transactional(propagation = NOT_SUPPORTED) to the @DS method. To change both databases, use a"

@@ -5,129 +5,251 @@ import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.StatementDeadline;
 import io.assent.participant.internal.jdbc.WriteConfinement;
-import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
+import io.assent.participant.internal.jdbc.sql.ForwardingSubclass;
+import io.assent.participant.internal.jdbc.sql.InterceptedConnection;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
-import io.assent.participant.internal.jdbc.sql.InterceptedStatement.SqlHandler;
-import io.assent.participant.internal.jdbc.sql.JdbcProxies;
-import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.ReadOnlySession;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
-import java.util.Objects;
-import java.util.Set;
+import java.sql.Savepoint;
+import java.sql.Statement;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Guards a connection that belongs to no branch against writes during a distributed transaction.
+ * A connection of the application's pool, which belongs to no branch. During a distributed transaction it rejects
+ * writes, because they would survive an abort. {@link OutsideWorkRules} has the exceptions.
  *
  * <p>The check runs for each statement rather than when the connection is opened, because a thread may keep a
- * connection and enter a distributed transaction later.
+ * connection and enter a distributed transaction later. A write that the SQL text does not show, as in a function, is
+ * left to the database, which {@link ReadOnlySession} makes read-only.
  *
  * <p>The local transaction of a saga step or of {@code outside = LOCAL} also runs on such a connection, which therefore
  * offers an {@link IsolationControl} and a {@link StatementDeadline}.
+ *
+ * <p>The methods that this class does not override go to the pool's connection.
  */
-final class OutsideConnection implements SqlHandler {
+abstract class OutsideConnection extends InterceptedConnection {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideConnection.class);
 
-    /** {@link #onConnection} receives only these methods, and those that use the transaction. */
-    private static final Set<String> WATCHED = Set.of("isWrapperFor", "getMetaData", "commit", "rollback", "close");
-
-    private static final PartialProxies CONNECTIONS =
-            new PartialProxies(method -> WATCHED.contains(method.getName()) || IsolationControl.isUse(method));
+    private static final ForwardingSubclass<OutsideConnection> SUBCLASS =
+            ForwardingSubclass.toTarget(OutsideConnection.class, connection -> connection.target);
 
     private final Connection target;
-    private final ReadOnlySession session;
     private final WatchedDataSource dataSource;
-    private final boolean openedBeforeBranch;
+    private final OutsideWorkRules rules;
+    private final ReadOnlySession readOnlySession;
     private final IsolationControl isolation = new IsolationControl();
     private final StatementDeadline deadline = new StatementDeadline();
+
+    /** Whether the thread had no branch when it opened this connection. Queries here miss a later branch's changes. */
+    private final boolean openedBeforeBranch;
 
     /** The level to restore when the transaction ends, or null if it has not been changed. */
     private @Nullable Integer previousIsolation;
 
     /** Whether the application has the driver's connection, whose own API bypasses the check of statements. */
-    private boolean unwrapped;
+    private boolean driverExposed;
 
-    /** Whether {@link #restrictTransaction} has examined the connection's current transaction. */
-    private boolean examined;
+    /** Whether {@link #restrictTransaction} has made its choice for the connection's current transaction. */
+    private boolean restrictionDecided;
 
-    private OutsideConnection(Connection target, WatchedDataSource dataSource) {
+    OutsideConnection(Connection target, WatchedDataSource dataSource, boolean openedBeforeBranch) {
         this.target = target;
-        this.session = new ReadOnlySession(target);
         this.dataSource = dataSource;
-        this.openedBeforeBranch = !dataSource.readsFromBranch();
+        this.rules = dataSource.outsideRules();
+        this.readOnlySession = new ReadOnlySession(target);
+        this.openedBeforeBranch = openedBeforeBranch;
         isolation.begin(this::restartAt, false);
     }
 
-    /** Returns a guarded proxy for a connection of the given data source. */
+    /** Wraps a connection of the given data source. */
     static Connection watch(Connection connection, WatchedDataSource dataSource) {
-        return CONNECTIONS.of(
-                Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
+        boolean openedBeforeBranch = !dataSource.readsFromBranch();
+        return SUBCLASS.newInstance(connection, dataSource, openedBeforeBranch);
     }
 
-    private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-        String name = method.getName();
-        if (args == null && (name.equals("commit") || name.equals("rollback"))) {
-            endTransaction(name.equals("commit"));
-            return null;
-        }
-        switch (name) {
-            case "close" -> {
-                try (target) {
-                    session.reset();
-                    restoreIsolation(); // The end of the transaction may have failed.
-                }
-                return null;
-            }
-            case "isWrapperFor", "unwrap" -> {
-                Object own = ownObject(Objects.requireNonNull(args)[0]);
-                if (own != null) {
-                    return name.equals("unwrap") ? own : (Object) true;
-                }
-                if (name.equals("unwrap")) {
-                    exposeDriver();
-                }
-            }
-            case "getMetaData" -> {
-                DatabaseMetaData metadata = target.getMetaData();
-                return target.getAutoCommit() ? metadata : isolation.observe(metadata);
-            }
-            case "rollback" -> {} // The argument is a savepoint.
-            case "setSavepoint" -> {
-                restrictTransaction();
-                markUsedInTransaction();
-            }
-            default -> markUsedInTransaction();
-        }
-        return InterceptedStatement.wrap(JdbcProxies.forward(target, method, args), proxy, method, args, this);
+    @Override
+    protected <S extends Statement> S newStatement(String sql, ConnectionCall<S> creation) throws SQLException {
+        markUsedInTransaction();
+        return creation.on(target);
     }
 
-    private void exposeDriver() throws SQLException {
-        if (TransactionContext.current() != null && !dataSource.mayChange()) {
-            unwrapped = true;
-            session.set(true);
+    @Override
+    protected @Nullable Object onStatement(Call call) throws Throwable {
+        markUsedInTransaction();
+        WriteWatch.outsideBranch(() -> call.text().effect() == SqlEffect.CHANGES
+                && !KnownCaller.BEAN_CREATION.isOnStack()
+                && !KnownCaller.ISOLATED_WORK.isOnStack());
+        return TransactionContext.current() == null ? executeLocally(call) : executeInDistributedTransaction(call);
+    }
+
+    /** Runs a statement of a thread without a distributed transaction, which may be that of a saga step. */
+    private @Nullable Object executeLocally(Call call) throws Throwable {
+        WriteConfinement.check(target, call.sql(), dataSource.name(), rules::mayChange);
+        restrictTransaction();
+        readOnlySession.set(false);
+        return deadline.execute(call.statement(), call::proceed);
+    }
+
+    private @Nullable Object executeInDistributedTransaction(Call call) throws Throwable {
+        String sql = call.sql();
+        SqlText text = call.text();
+        SqlEffect effect = text.effect();
+        if (effect == SqlEffect.CHANGES || call.isUpdatable()) {
+            rules.rejectChange(sql);
+        }
+        if (effect == SqlEffect.READS) {
+            if (openedBeforeBranch) {
+                rules.rejectStaleRead(target, sql);
+            }
+            rules.warnIfChangesAreMissed();
+        }
+        if (effect != SqlEffect.TOUCHES_NO_ROW) {
+            restrictTransaction();
+        }
+        boolean mayWriteUnseen = driverExposed || (effect == SqlEffect.READS && text.callsFunctions());
+        readOnlySession.set(mayWriteUnseen && !rules.mayChange());
+        try {
+            return call.proceed();
+        } catch (SQLException e) {
+            if (readOnlySession.isReadOnlyViolation(e)) {
+                rules.rejectChange(sql);
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Makes a read-write Spring transaction read-only in the database if it must not write, so that no function can
+     * write in it. The choice is made once, at its first access to data.
+     */
+    private void restrictTransaction() throws SQLException {
+        if (restrictionDecided || target.getAutoCommit()) {
+            return;
+        }
+        if (TransactionContext.current() == null || rules.mayChange()) {
+            restrictionDecided = true;
+        } else if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+                readOnlySession.restrictTransaction();
+            }
+            restrictionDecided = true;
+        }
+    }
+
+    @Override
+    public void commit() throws SQLException {
+        if (driverExposed
+                && !target.isReadOnly()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            rules.rejectChange("commit() of an unwrapped connection");
+        }
+        restrictionDecided = false;
+        target.commit();
+        afterTransaction();
+    }
+
+    @Override
+    public void rollback() throws SQLException {
+        restrictionDecided = false;
+        target.rollback();
+        afterTransaction();
+    }
+
+    /** Restores the level after every transaction, because a persistence context can keep its connection for the next. */
+    private void afterTransaction() {
+        restoreIsolation();
+        isolation.begin(this::restartAt, false);
+    }
+
+    @Override
+    public Savepoint setSavepoint() throws SQLException {
+        beforeSavepoint();
+        return target.setSavepoint();
+    }
+
+    @Override
+    public Savepoint setSavepoint(String name) throws SQLException {
+        beforeSavepoint();
+        return target.setSavepoint(name);
+    }
+
+    /** The restriction must precede the savepoint, because InnoDB begins the transaction again for it. */
+    private void beforeSavepoint() throws SQLException {
+        restrictTransaction();
+        markUsedInTransaction();
+    }
+
+    @Override
+    public void setSchema(String schema) throws SQLException {
+        markUsedInTransaction();
+        target.setSchema(schema);
+    }
+
+    @Override
+    public void setCatalog(String catalog) throws SQLException {
+        markUsedInTransaction();
+        target.setCatalog(catalog);
+    }
+
+    @Override
+    public DatabaseMetaData getMetaData() throws SQLException {
+        DatabaseMetaData metadata = target.getMetaData();
+        return target.getAutoCommit() ? metadata : isolation.observe(metadata);
+    }
+
+    @Override
+    public boolean isWrapperFor(Class<?> type) throws SQLException {
+        return sdkObject(type) != null || target.isWrapperFor(type);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // InterceptedDataSource is only a marker, for which the data source stands.
+    public <T> T unwrap(Class<T> type) throws SQLException {
+        Object sdkObject = sdkObject(type);
+        if (sdkObject != null) {
+            return (T) sdkObject;
+        }
+        if (TransactionContext.current() != null && !rules.mayChange()) {
+            driverExposed = true;
+            readOnlySession.set(true);
         }
         isolation.markUsed();
+        return target.unwrap(type);
     }
 
-    private @Nullable Object ownObject(@Nullable Object type) {
+    /** Returns the object to which the SDK unwraps this connection, or null if the type is not one of the SDK's. */
+    private @Nullable Object sdkObject(Class<?> type) {
         if (type == WatchedDataSource.class || type == InterceptedDataSource.class) {
             return dataSource;
         }
-        return type == IsolationControl.class ? isolation : type == StatementDeadline.class ? deadline : null;
+        if (type == IsolationControl.class) {
+            return isolation;
+        }
+        return type == StatementDeadline.class ? deadline : null;
     }
 
-    /** A wrapper can select a tenant in auto-commit mode, before the transaction begins. */
+    @Override
+    public void close() throws SQLException {
+        try (target) {
+            readOnlySession.reset();
+            restoreIsolation(); // The end of the transaction may have failed.
+        }
+    }
+
+    /**
+     * Fixes the isolation level of the open transaction. Calls in auto-commit mode do not count, because a wrapper can
+     * select a tenant that way before the transaction begins.
+     */
     private void markUsedInTransaction() throws SQLException {
         if (isolation.canChange() && !target.getAutoCommit()) {
             isolation.markUsed();
@@ -144,24 +266,6 @@ final class OutsideConnection implements SqlHandler {
         target.setTransactionIsolation(level);
     }
 
-    /** Restores the level after every transaction, because a persistence context can keep its connection for the next. */
-    private void endTransaction(boolean commit) throws SQLException {
-        if (commit
-                && unwrapped
-                && !target.isReadOnly()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            dataSource.rejectChange("commit() of an unwrapped connection");
-        }
-        examined = false;
-        if (commit) {
-            target.commit();
-        } else {
-            target.rollback();
-        }
-        restoreIsolation();
-        isolation.begin(this::restartAt, false);
-    }
-
     private void restoreIsolation() {
         if (previousIsolation == null) {
             return;
@@ -175,58 +279,7 @@ final class OutsideConnection implements SqlHandler {
     }
 
     @Override
-    public @Nullable Object handle(Call call) throws Throwable {
-        markUsedInTransaction();
-        String sql = call.sql();
-        WriteWatch.outsideBranch(() -> call.text().effect() == SqlEffect.CHANGES
-                && !KnownCaller.BEAN_CREATION.isOnStack()
-                && !KnownCaller.ISOLATED_WORK.isOnStack());
-        if (TransactionContext.current() == null) {
-            WriteConfinement.check(target, sql, dataSource.name(), dataSource::mayChange);
-            restrictTransaction();
-            session.set(false);
-            return deadline.execute(call.statement(), call::proceed);
-        }
-        SqlText text = call.text();
-        SqlEffect effect = text.effect();
-        if (effect == SqlEffect.CHANGES || call.isUpdatable()) {
-            dataSource.rejectChange(sql);
-        }
-        if (effect == SqlEffect.READS && openedBeforeBranch) {
-            dataSource.rejectStaleRead(target, sql);
-        }
-        if (effect == SqlEffect.READS) {
-            dataSource.warnIfChangesAreMissed();
-        }
-        if (effect != SqlEffect.TOUCHES_NO_ROW) {
-            restrictTransaction();
-        }
-        session.set((unwrapped || (effect == SqlEffect.READS && text.callsFunctions())) && !dataSource.mayChange());
-        try {
-            return call.proceed();
-        } catch (SQLException e) {
-            if (session.isReadOnlyViolation(e)) {
-                dataSource.rejectChange(sql);
-            }
-            throw e;
-        }
-    }
-
-    /**
-     * Makes a read-write Spring transaction read-only in the database, so that no function can write in it. The choice
-     * is made once, at its first access to data.
-     */
-    private void restrictTransaction() throws SQLException {
-        if (examined || target.getAutoCommit()) {
-            return;
-        }
-        if (TransactionContext.current() == null || dataSource.mayChange()) {
-            examined = true;
-        } else if (TransactionSynchronizationManager.isActualTransactionActive()) {
-            if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-                session.restrictTransaction();
-            }
-            examined = true;
-        }
+    public String toString() {
+        return target.toString();
     }
 }

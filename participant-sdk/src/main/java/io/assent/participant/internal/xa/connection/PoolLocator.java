@@ -20,7 +20,12 @@ import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
 
-/** Finds the intercepted pool behind the participant's data source, and rejects arrangements that are not safe. */
+/**
+ * Finds the intercepted pool behind the participant's data source at startup, and rejects arrangements that are not safe.
+ *
+ * <p>A branch takes its connection from the SDK's own pool, and never calls {@code getConnection} on the intercepted data
+ * source. If that method selects a tenant or a role, the branch would run without it.
+ */
 public final class PoolLocator {
 
     /** The packages of the pools whose {@code getConnection} does nothing that a branch needs. */
@@ -38,10 +43,11 @@ public final class PoolLocator {
     /**
      * Takes one connection through the wrappers to see where it comes from.
      *
+     * @param bypassWrappers whether the application has declared that branches need no {@code getConnection} method
      * @throws StartupRefusedException if there are several databases, or a wrapper would not apply in a branch
      */
     public static WatchedDataSource locate(DataSource bean, String name, boolean bypassWrappers) throws SQLException {
-        if (DataSourceChain.isRouting(bean) && !WatchedDataSource.isDynamicRouter(DataSourceChain.end(bean))) {
+        if (DataSourceChain.isRouting(bean) && !DataSourceProxies.isDynamicRouter(DataSourceChain.end(bean))) {
             throw new StartupRefusedException(
                     "The data source \"" + name + "\" routes to several databases ("
                             + AopUtils.getTargetClass(bean).getSimpleName()
@@ -65,11 +71,11 @@ public final class PoolLocator {
                 connection.unwrap(DynamicRouter.class).bindTo(found);
             }
         }
-        Class<?> type = bypassWrappers ? null : bypassedClass(found.target());
-        if (type != null) {
+        Class<?> bypassed = bypassWrappers ? null : bypassedClass(found.target());
+        if (bypassed != null) {
             throw new StartupRefusedException(
-                    "A branch would bypass the getConnection method of " + type.getName() + " (data source \"" + name
-                            + "\"), and with it any tenant, role or logging that the method sets up.",
+                    "A branch would bypass the getConnection method of " + bypassed.getName() + " (data source \""
+                            + name + "\"), and with it any tenant, role or logging that the method sets up.",
                     "Declare a plain connection pool as a bean and wrap that bean, for example in a"
                             + " DelegatingDataSource. If branches do not need the method, set"
                             + " assent.participant.bypass-wrappers=true.");
@@ -77,7 +83,7 @@ public final class PoolLocator {
         return found;
     }
 
-    /** The remedies for other wrappers would let a branch bypass the sharding rules. */
+    /** ShardingSphere has its own error, because the remedies of the others would let a branch bypass its rules. */
     private static void rejectSharding(Connection connection, String name) {
         ClassLoader loader = PoolLocator.class.getClassLoader();
         if (ClassUtils.isPresent(SHARDING_CONNECTION, loader)
@@ -101,11 +107,13 @@ public final class PoolLocator {
                     : bypassedClassBehind(proxy);
         }
         Class<?> type = ClassUtils.getUserClass(dataSource);
-        return Proxy.isProxyClass(type) || AopUtils.isAopProxy(dataSource) || addsBehavior(dataSource, type)
-                ? type
-                : DruidFilters.actingOnBorrow(dataSource).orElse(null);
+        if (Proxy.isProxyClass(type) || AopUtils.isAopProxy(dataSource) || mayAddBehavior(dataSource, type)) {
+            return type;
+        }
+        return DruidFilters.actingOnBorrow(dataSource).orElse(null);
     }
 
+    /** Advice without a pointcut applies to every method, unless it only introduces an interface. */
     private static boolean advisesGetConnection(Advised proxy) {
         Method getConnection = ClassUtils.getMethod(DataSource.class, "getConnection");
         Class<?> target = Objects.requireNonNullElse(proxy.getTargetClass(), DataSource.class);
@@ -125,11 +133,12 @@ public final class PoolLocator {
         return target instanceof DataSource dataSource ? bypassedClass(dataSource) : proxy.getClass();
     }
 
-    private static boolean addsBehavior(DataSource dataSource, Class<?> type) {
-        String owner =
+    /** Returns whether a pool or a wrapper has a {@code getConnection} method that is not known to be harmless. */
+    private static boolean mayAddBehavior(DataSource dataSource, Class<?> type) {
+        String declaringClass =
                 ClassUtils.getMethod(type, "getConnection").getDeclaringClass().getName();
-        if (POOLS.stream().anyMatch(owner::startsWith)
-                || owner.startsWith("org.springframework.jdbc.datasource.Abstract")) {
+        if (POOLS.stream().anyMatch(declaringClass::startsWith)
+                || declaringClass.startsWith("org.springframework.jdbc.datasource.Abstract")) {
             return false;
         }
         return PoolSettings.of(dataSource).url() != null || DataSourceChain.holdsDataSource(type);

@@ -36,7 +36,7 @@ final class ReadReplica extends DelegatingDataSource {
                 && new DirectFieldAccessor(proxy).getPropertyValue("readOnlyDataSource") instanceof DataSource replica
                 && !(replica instanceof ReadReplica)) {
             proxy.setReadOnlyDataSource(
-                    new ReadReplica(WatchedDataSource.watch(replica, name, units, replicas), proxy, units));
+                    new ReadReplica(DataSourceProxies.watch(replica, name, units, replicas), proxy, units));
         }
     }
 

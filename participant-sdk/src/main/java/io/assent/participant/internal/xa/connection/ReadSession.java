@@ -17,6 +17,11 @@ final class ReadSession extends BranchSession {
     private final BranchRead read;
     private final Function<String, WorkOutsideBranchException> changeError;
 
+    /**
+     * Creates a session that ends with the read.
+     *
+     * @param changeError creates the exception for SQL that would change data
+     */
     ReadSession(BranchRead read, DatabaseTraits traits, Function<String, WorkOutsideBranchException> changeError) {
         super(read::connection, traits);
         this.read = read;
@@ -55,7 +60,7 @@ final class ReadSession extends BranchSession {
 
     @Override
     void restoreSettings() throws SQLException {
-        // Otherwise the connection may already serve another branch.
+        // Once the read has lost its branch, the connection may already serve another one.
         if (read.isOpen()) {
             tenant().settings().restore();
         }

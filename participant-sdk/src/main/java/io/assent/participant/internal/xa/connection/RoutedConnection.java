@@ -1,21 +1,22 @@
 package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
-import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
-import io.assent.participant.internal.jdbc.sql.JdbcProxies;
-import io.assent.participant.internal.jdbc.sql.PartialProxies;
-import java.lang.reflect.Method;
+import io.assent.participant.internal.jdbc.sql.ForwardingSubclass;
+import io.assent.participant.internal.jdbc.sql.InterceptedConnection;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.sql.Wrapper;
 import org.jspecify.annotations.Nullable;
 
-/** Checks each statement on a router's connection, because the router's choice can change while that is open. */
-record RoutedConnection(Connection target, Object guard, StatementCheck check) {
+/**
+ * A connection from a routing data source. It checks each statement, because the application can select another
+ * database while the connection is open. The methods that this class does not override go to the router's connection.
+ */
+abstract class RoutedConnection extends InterceptedConnection {
 
-    private static final PartialProxies CONNECTIONS = new PartialProxies(method ->
-            method.getDeclaringClass() == Wrapper.class || Statement.class.isAssignableFrom(method.getReturnType()));
+    private static final ForwardingSubclass<RoutedConnection> SUBCLASS =
+            ForwardingSubclass.toTarget(RoutedConnection.class, connection -> connection.target);
 
     /** Throws if the SQL must not run on the connection. */
     @FunctionalInterface
@@ -23,9 +24,23 @@ record RoutedConnection(Connection target, Object guard, StatementCheck check) {
         void before(String sql) throws SQLException;
     }
 
-    /** Returns a proxy that applies the check, and that unwraps to the guard. */
+    private final Connection target;
+    private final Object guard;
+    private final StatementCheck check;
+
+    RoutedConnection(Connection target, Object guard, StatementCheck check) {
+        this.target = target;
+        this.guard = guard;
+        this.check = check;
+    }
+
+    /**
+     * Wraps a connection of a router.
+     *
+     * @param guard the {@link DynamicRouter} or {@link SpringRouter}, to which the result unwraps
+     */
     static Connection of(Connection target, Object guard, StatementCheck check) {
-        return CONNECTIONS.of(Connection.class, target, new RoutedConnection(target, guard, check)::invoke);
+        return SUBCLASS.newInstance(target, guard, check);
     }
 
     /** Returns whether the connection is used in a transaction that one of the SDK's annotations has begun. */
@@ -33,20 +48,33 @@ record RoutedConnection(Connection target, Object guard, StatementCheck check) {
         return EnclosingTransaction.isActive() || WatchedDataSource.wraps(connection, BranchSession.class);
     }
 
-    private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-        if (method.getDeclaringClass() == Wrapper.class) {
-            if (args != null && args[0] == guard.getClass()) {
-                return method.getName().equals("unwrap") ? guard : (Object) true;
-            }
-            return JdbcProxies.forward(target, method, args);
+    @Override
+    protected <S extends Statement> S newStatement(String sql, ConnectionCall<S> creation) throws SQLException {
+        check.before(sql);
+        return creation.on(target);
+    }
+
+    @Override
+    protected @Nullable Object onStatement(Call call) throws Throwable {
+        // The statements of a batch were checked when they were added, which is when the application chose.
+        if (!call.executesBatch()) {
+            check.before(call.sql());
         }
-        check.before(InterceptedStatement.sqlOf(args));
-        return InterceptedStatement.wrap(JdbcProxies.forward(target, method, args), proxy, method, args, call -> {
-            // The statements of a batch were checked when they were added, which is when the application chose.
-            if (!call.executesBatch()) {
-                check.before(call.sql());
-            }
-            return call.proceed();
-        });
+        return call.proceed();
+    }
+
+    @Override
+    public boolean isWrapperFor(Class<?> type) throws SQLException {
+        return type == guard.getClass() || target.isWrapperFor(type);
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) throws SQLException {
+        return type == guard.getClass() ? type.cast(guard) : target.unwrap(type);
+    }
+
+    @Override
+    public String toString() {
+        return target.toString();
     }
 }

@@ -24,7 +24,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import javax.sql.DataSource;
 import org.springframework.aop.framework.AopProxyUtils;
 
-/** Compares the pool that a router selects with the one on which a transaction runs. Thread-safe. */
+/**
+ * Compares the data source that a router selects with the one on which a transaction runs. An instance remembers the
+ * replicas of one participant's database. Thread-safe.
+ *
+ * <p>A pool counts as a replica once it shows a <em>marker</em>, a random value that {@link ReplicaDetector} has just
+ * written to the primary. Equal tables are not enough: they may be a tenant's copy, whose statements must not be sent to
+ * the primary.
+ */
 final class RoutedPools {
 
     /** How to make a replica recognizable, for messages. */
@@ -41,15 +48,18 @@ final class RoutedPools {
 
     private final Set<DataSource> replicas =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
-    private final Set<DataSource> readOnly =
+    private final Set<DataSource> readOnlyPools =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    /** The end of the wait for the marker that was last written for each pool. */
+    /** The end of the wait for the marker that was last written for each pool. Guarded by {@link #marking}. */
     private final Map<DataSource, Deadline> markerWaits = new WeakHashMap<>();
 
     private final ReentrantLock marking = new ReentrantLock();
 
-    /** Returns whether both are the same, or are pools that connect alike. A wrapper may select another tenant. */
+    /**
+     * Returns whether both are the same object, or are plain pools that connect alike. Two wrappers of one pool are not
+     * the same, because each may select another tenant.
+     */
     static boolean isSame(DataSource one, DataSource other) {
         return unproxied(one).equals(unproxied(other)) || (isPool(one) && isPool(other) && hasSamePool(one, other));
     }
@@ -81,6 +91,7 @@ final class RoutedPools {
         return true;
     }
 
+    /** Writes a marker unless the pool has a recent one, and returns how long to wait for it. */
     private Deadline ensureFreshMarker(DataSource pool, ReplicaDetector detector, String participant)
             throws SQLException {
         marking.lock();
@@ -104,27 +115,32 @@ final class RoutedPools {
     }
 
     /**
-     * Rejects a write while a replica is selected, unless the application has chosen the primary for it. It has done so
-     * if it has declared the transaction, in which Spring ignores the key, and the replica could not execute the write.
-     * Nor does the key apply to the earlier changes that Hibernate flushes.
+     * Rejects a write while the router selects a replica. The write would otherwise run on the primary, which the
+     * application has not chosen. There are two exceptions:
+     *
+     * <ul>
+     *   <li>The application has declared the transaction, in which Spring ignores the key, and the replica is read-only.
+     *   <li>Hibernate flushes earlier changes, or the SDK runs its own statement. The key applies to neither.
+     * </ul>
      */
     void checkWrite(DataSource replica) throws SQLException {
-        if (!(EnclosingTransaction.isDeclared() && isReadOnly(poolOf(replica)))
-                && !KnownCaller.UNROUTED_WORK.isOnStack()) {
+        boolean meantForPrimary = (EnclosingTransaction.isDeclared() && isReadOnly(poolOf(replica)))
+                || KnownCaller.UNROUTED_WORK.isOnStack();
+        if (!meantForPrimary) {
             throw new WorkOutsideBranchException("The router selects the replica for a statement that changes or locks"
                     + " rows. Select the primary for it.");
         }
     }
 
     private boolean isReadOnly(DataSource pool) throws SQLException {
-        if (!readOnly.contains(pool)) {
+        if (!readOnlyPools.contains(pool)) {
             try (Connection connection = pool.getConnection()) {
                 if (ReplicaDetector.isReadOnly(DruidFilters.bypass(connection))) {
-                    readOnly.add(pool);
+                    readOnlyPools.add(pool);
                 }
             }
         }
-        return readOnly.contains(pool);
+        return readOnlyPools.contains(pool);
     }
 
     /** Returns the pool without its wrappers and the SDK's interception. */

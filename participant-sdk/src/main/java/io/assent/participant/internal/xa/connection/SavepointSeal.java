@@ -11,37 +11,45 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices a rollback to a savepoint that precedes work which the rollback cannot undo. This class is thread-safe,
- * because another thread can do that work.
+ * Notices a rollback to a savepoint that precedes work which the rollback cannot undo, such as a call that has changed
+ * data in another service. The transaction would otherwise commit that work, although the application has rolled back.
+ *
+ * <p>Such work <em>seals</em> all savepoints that exist at that time. Savepoints of the JDBC API are identified by their
+ * ascending numbers, and those of SQL statements by their names. This class is thread-safe, because another thread can do
+ * the work.
  */
 final class SavepointSeal {
 
     private static final Set<String> COMMANDS = Set.of("SAVEPOINT", "ROLLBACK");
+
+    /** Matches {@code RELEASE SAVEPOINT name}, {@code ROLLBACK TO name} and {@code SAVEPOINT name}. */
     private static final Pattern STATEMENT = Pattern.compile("(?i)\\b(?:(?<release>release\\s+savepoint)"
             + "|(?<rollback>rollback\\s+(?:work\\s+|transaction\\s+)?to(?:\\s+savepoint)?)|savepoint)"
             + "\\s+[\"`]?(?<name>[^\\s;\"`]+)");
 
-    private int latest;
-    private int sealed;
+    private int latestNumber;
+    private int sealedUpTo;
+
+    /** The explanation of the last seal, or null if there has been none. */
     private @Nullable String reason;
 
     /** The savepoints that SQL statements have set since the last seal. */
     private final Set<String> unsealedNames = new HashSet<>();
 
     /** Seals the savepoints that have been set so far. */
-    synchronized void apply(String cause) {
-        sealed = latest;
+    synchronized void sealAll(String cause) {
+        sealedUpTo = latestNumber;
         reason = cause;
         unsealedNames.clear();
     }
 
     synchronized void record(BranchSavepoint created) {
-        latest = created.number();
+        latestNumber = created.number();
     }
 
     /** Returns the reason if the savepoint is sealed. */
     synchronized Optional<String> checkRollbackTo(BranchSavepoint target) {
-        return target.number() <= sealed ? Optional.ofNullable(reason) : Optional.empty();
+        return target.number() <= sealedUpTo ? Optional.ofNullable(reason) : Optional.empty();
     }
 
     /** Observes SQL, and returns the reason if it rolls back to a sealed savepoint. */
@@ -54,10 +62,12 @@ final class SavepointSeal {
             String name = statement.group("name").toUpperCase(Locale.ROOT);
             if (statement.group("release") != null) {
                 unsealedNames.remove(name);
-            } else if (statement.group("rollback") == null) {
+            } else if (statement.group("rollback") != null) {
+                if (!unsealedNames.contains(name)) {
+                    return Optional.of(reason);
+                }
+            } else {
                 unsealedNames.add(name);
-            } else if (!unsealedNames.contains(name)) {
-                return Optional.of(reason);
             }
         }
         return Optional.empty();

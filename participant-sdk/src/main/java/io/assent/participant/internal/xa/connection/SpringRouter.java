@@ -19,8 +19,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Guards Spring's {@link AbstractRoutingDataSource}, which routes only when a transaction begins. A method that selects
- * a database would silently use its caller's once that caller has become a branch or a step.
+ * Guards Spring's {@link AbstractRoutingDataSource}, which maps a key on the thread to one of its <em>entries</em>, each
+ * a data source. The router reads the key only when a transaction takes its connection. Once a caller has become a branch
+ * or a saga step, a method that selects another database would therefore silently use the caller's. This class rejects
+ * the statements of such a method.
+ *
+ * @param name the name of the router's bean
  */
 record SpringRouter(AbstractRoutingDataSource router, String name) {
 
@@ -37,62 +41,76 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
     static void install(DataSource target, String name, ProxyFactory proxy) {
         SpringRouter guard = new SpringRouter((AbstractRoutingDataSource) target, name);
         proxy.addAdvice((MethodInterceptor) call -> {
-            if (!call.getMethod().getName().equals("getConnection")) {
+            if (!DataSourceProxies.opensConnection(call)) {
                 return call.proceed();
             }
             // A lazy proxy asks for the connection only when its transaction is already active.
-            boolean atBegin = !TransactionSynchronizationManager.isActualTransactionActive();
-            Connection connection = WatchedDataSource.proceed(call);
-            return RoutedConnection.of(connection, guard, new Selection(guard, connection, atBegin));
+            boolean openedAtBegin = !TransactionSynchronizationManager.isActualTransactionActive();
+            Connection connection = DataSourceProxies.proceed(call);
+            return RoutedConnection.of(connection, guard, new EntryCheck(guard, connection, openedAtBegin));
         });
     }
 
     /** Compares the entry that has opened one connection with the entry that its statements would use without the SDK. */
-    private static final class Selection implements RoutedConnection.StatementCheck {
+    private static final class EntryCheck implements RoutedConnection.StatementCheck {
 
         private final SpringRouter guard;
         private final Connection connection;
+
+        /** Whether the connection was opened before its transaction became active, as without a lazy proxy. */
         private final boolean openedAtBegin;
+
+        /** The entry that has opened the connection, or null if that is unknown. */
         private volatile @Nullable DataSource opened;
 
-        /** Whether the application's own transaction has had a statement, at which a lazy proxy fixes the entry. */
-        private volatile boolean fixed;
-
+        /** The entry that the statements would use without the SDK, or null if the application has selected none. */
         private volatile @Nullable DataSource selected;
 
-        Selection(SpringRouter guard, Connection connection, boolean openedAtBegin) {
+        /** Whether the application's own transaction has had a statement, at which a lazy proxy fixes the entry. */
+        private volatile boolean selectionFixed;
+
+        EntryCheck(SpringRouter guard, Connection connection, boolean openedAtBegin) {
             this.guard = guard;
             this.connection = connection;
             this.openedAtBegin = openedAtBegin;
-            // Outside a transaction or a step, the key is not read, because it may change with every call.
-            this.opened = TransactionContext.current() == null ? null : guard.currentEntry();
+            // The key is read only in a distributed transaction or a step, because it may change with every reading.
+            this.opened = TransactionContext.current() == null ? null : guard.selectedOrDefaultEntry();
         }
 
         @Override
         public void before(String sql) throws SQLException {
-            boolean beforeRecord = WriteConfinement.awaitsFirstWrite();
-            if (beforeRecord && TransactionContext.current() == null) {
-                opened = guard.currentEntry(); // A step is about to write its record.
+            // The first write of a saga step is the SDK's insert of the step's record, not the application's.
+            boolean stepIsBeginning = WriteConfinement.awaitsFirstWrite();
+            if (stepIsBeginning && TransactionContext.current() == null) {
+                opened = guard.selectedOrDefaultEntry();
             }
-            boolean ownTransaction = EnclosingTransaction.isBegunByApplication();
-            if (openedAtBegin && ownTransaction) {
+            boolean begunByApplication = EnclosingTransaction.isBegunByApplication();
+            if (openedAtBegin && begunByApplication) {
                 return; // Without the SDK, that transaction would also keep this connection.
             }
             WatchedDataSource actual = guardedSource(connection);
             if (actual == null) {
                 return;
             }
-            if (!fixed || !ownTransaction) {
-                selected = guard.selectedPool();
+            boolean keepsSelection = selectionFixed && begunByApplication;
+            if (!keepsSelection) {
+                selected = guard.selectedEntry();
             }
-            guard.check(actual, selected, opened, connection, sql);
-            fixed = ownTransaction && !beforeRecord;
+            if (selectsOtherDatabase(actual, sql)) {
+                throw guard.otherDatabaseError(actual);
+            }
+            selectionFixed = begunByApplication && !stepIsBeginning;
         }
-    }
 
-    private @Nullable DataSource currentEntry() {
-        DataSource selected = selectedPool();
-        return selected == null ? router.getResolvedDefaultDataSource() : selected;
+        /** An entry without a known URL cannot be compared, and passes. */
+        private boolean selectsOtherDatabase(WatchedDataSource actual, String sql) throws SQLException {
+            DataSource wanted = selected;
+            DataSource used = opened;
+            return wanted != null
+                    && !wanted.equals(used)
+                    && PoolSettings.of(wanted).url() != null
+                    && !actual.canReplace(wanted, used, connection, sql);
+        }
     }
 
     /** Returns the data source that has opened the connection, or null if its statements need no check. */
@@ -109,27 +127,21 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         return actual;
     }
 
-    private void check(
-            WatchedDataSource actual,
-            @Nullable DataSource selected,
-            @Nullable DataSource opened,
-            Connection connection,
-            String sql)
-            throws SQLException {
-        if (selected != null
-                && !selected.equals(opened)
-                && PoolSettings.of(selected).url() != null
-                && !actual.canReplace(selected, opened, connection, sql)) {
-            throw new WorkOutsideBranchException("The router \"" + name + "\" selects another database, but the"
-                    + " transaction runs on \"" + actual.name() + "\" and cannot switch. For queries, and for writes"
-                    + " that may survive an abort, add @Transactional(propagation = NOT_SUPPORTED) to the method that"
-                    + " selects it. To change both databases, declare the other in assent.participant.databases, and"
-                    + " use it without the router. " + RoutedPools.REPLICA_HINT);
-        }
+    private WorkOutsideBranchException otherDatabaseError(WatchedDataSource actual) {
+        return new WorkOutsideBranchException("The router \"" + name + "\" selects another database, but the"
+                + " transaction runs on \"" + actual.name() + "\" and cannot switch. For queries, and for writes"
+                + " that may survive an abort, add @Transactional(propagation = NOT_SUPPORTED) to the method that"
+                + " selects it. To change both databases, declare the other in assent.participant.databases, and"
+                + " use it without the router. " + RoutedPools.REPLICA_HINT);
     }
 
-    /** Returns the pool that the application selects by a key, whatever Spring's read-only flag says, or null. */
-    private @Nullable DataSource selectedPool() {
+    private @Nullable DataSource selectedOrDefaultEntry() {
+        DataSource selected = selectedEntry();
+        return selected == null ? router.getResolvedDefaultDataSource() : selected;
+    }
+
+    /** Returns the entry that the application selects by a key, whatever Spring's read-only flag says, or null. */
+    private @Nullable DataSource selectedEntry() {
         boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
         TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
         try {

@@ -18,11 +18,17 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Finds out which schemas a router's entry selects, by letting it open a connection. Thread-safe.
+ * Finds out which tenant a router's data source, or <em>entry</em>, would select, by letting it open a connection and
+ * reading that connection's catalog and schemas. Thread-safe.
  *
- * <p>An entry that wraps the participant's pool receives a spare session of the SDK instead. It could change the schema
- * of the transaction's own connection, and a second one from the pool would never arrive once every connection is held
- * by a transaction that needs this check.
+ * <p>An entry that wraps the participant's pool asks that pool for the connection. During the probe, it is lent a spare
+ * session of the SDK instead, because both alternatives would do harm:
+ *
+ * <ul>
+ *   <li>On the transaction's own connection, the entry could change the schema.
+ *   <li>A second connection from the pool would never arrive once every connection is held by a transaction that needs
+ *       this check.
+ * </ul>
  */
 final class TenantProbe {
 
@@ -31,6 +37,8 @@ final class TenantProbe {
 
     private final XaPool sessions;
     private final UnitOfWorkTracker units;
+
+    /** The tenants that each entry has selected in earlier probes. */
     private final Map<DataSource, Set<String>> seenTenants = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The threads that are opening a connection through an entry. */
@@ -62,10 +70,14 @@ final class TenantProbe {
         this.units = units;
     }
 
-    /** Returns whether the selected entry would use the same schemas as the connection, which another has opened. */
+    /**
+     * Returns whether the selected entry would use the same tenant as the connection does.
+     *
+     * @param opened the entry that has opened the connection
+     */
     boolean hasSameTenant(DataSource selected, DataSource opened, Connection connection) throws SQLException {
         if (RoutedPools.isPool(selected) && RoutedPools.isPool(opened)) {
-            return true;
+            return true; // Only a wrapper selects a tenant.
         }
         String actual = tenantOf(connection);
         Set<String> seen = seenTenants.computeIfAbsent(selected, any -> ConcurrentHashMap.newKeySet());
@@ -95,7 +107,7 @@ final class TenantProbe {
 
     /** Returns the connection that stands in for one of the pool, or null unless this thread is probing an entry. */
     @Nullable
-    Connection substitute() throws SQLException {
+    Connection connectionForProbe() throws SQLException {
         Loan loan = loans.isEmpty() ? null : loans.get(Thread.currentThread());
         return loan == null ? null : loan.connection();
     }

@@ -9,8 +9,12 @@ import java.sql.SQLException;
 
 /**
  * Confines a selected schema, role or parameter to one {@link BranchSession}, and notices an application that expects
- * it to last longer. An initiator's unit that selects a tenant and accesses no data can have meant that only for later
- * units, which would otherwise work on another tenant's data.
+ * it to last longer.
+ *
+ * <p>For example, a {@code @DistributedTransactional} method runs {@code SET search_path} in one local transaction and
+ * its queries in the next. The setting has been restored in between, so the queries would reach another tenant's data.
+ * The first unit is recognized because it selects a tenant and accesses no data. A later unit that accesses data without
+ * a selection of its own is then rejected.
  */
 final class TenantSelection {
 
@@ -18,7 +22,9 @@ final class TenantSelection {
     private enum Progress {
         /** A wrapper may have called {@code setSchema}, as it does for every local transaction, even an empty one. */
         NO_STATEMENT,
+        /** Statements have run, but have only changed settings. */
         CONFIGURED,
+        /** A statement has read or changed data. */
         ACCESSED_DATA
     }
 
@@ -58,7 +64,7 @@ final class TenantSelection {
         progress = Progress.ACCESSED_DATA;
     }
 
-    /** Called for a unit that has selected a tenant. Tells an initiator's later units whether it has used that. */
+    /** Called at the end of a unit that has selected a tenant. In an initiator, records whether the selection was unused. */
     void unitEnded(XaSession session) {
         TransactionContext context = TransactionContext.current();
         if (context != null && context.isInitiated()) {

@@ -13,7 +13,6 @@ import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.inspection.ReadModifyWriteDetector;
 import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.protocol.TransactionId;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -32,7 +31,12 @@ import org.springframework.transaction.InvalidIsolationLevelException;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** The session of a unit of work, which may change data. It is also the unit's {@link BranchAccess}. */
+/**
+ * The session of a unit of work, which is one Spring transaction in a branch and may change data.
+ *
+ * <p>The application's JDBC calls arrive through the methods of {@link BranchSession}. The SDK's Spring integration
+ * controls the session through {@link BranchAccess}.
+ */
 public final class UnitSession extends BranchSession implements BranchAccess {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnitSession.class);
@@ -43,7 +47,11 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     private static final Duration CANCEL_INTERVAL = Duration.ofMillis(50);
 
     private final SavepointSeal seal = new SavepointSeal();
+
+    /** Whether the unit's method is declared read-only. */
     private boolean readOnly;
+
+    /** False for as long as the unit has certainly only read. */
     private boolean mayHaveChanged;
 
     /** Whether a statement may have left state that outlasts the transaction, such as a session-level lock. */
@@ -57,7 +65,11 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     /** Set while the unit waits for the transaction manager to close its handle. */
     private @Nullable Runnable onRelease;
 
-    /** Creates a session that obtains the branch on first use, which opens it if the unit has not done so. */
+    /**
+     * Creates a session without using the branch.
+     *
+     * @param branch supplies the branch on first use, and opens it if the unit has not done so
+     */
     public UnitSession(Supplier<ResourceBranch> branch, DatabaseTraits traits) {
         super(() -> branch.get().connection(), traits);
     }
@@ -82,19 +94,23 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     }
 
     @Override
-    @Nullable
-    Object onConnection(Method method, Object @Nullable [] args) throws Throwable {
-        // Statements on the driver's connection are not intercepted.
-        mayHaveChanged = mayHaveChanged || method.getName().equals("unwrap");
-        Object result = super.onConnection(method, args);
-        if (result instanceof BranchSavepoint created) {
+    <T> T exposeDriver(Class<T> type) throws SQLException {
+        mayHaveChanged = true; // Statements on the driver's connection are not intercepted.
+        return super.exposeDriver(type);
+    }
+
+    @Override
+    void savepointSet(Savepoint savepoint) {
+        if (savepoint instanceof BranchSavepoint created) {
             seal.record(created);
-        } else if (args != null
-                && args[0] instanceof BranchSavepoint target
-                && method.getName().equals("rollback")) {
+        }
+    }
+
+    @Override
+    void rolledBackTo(Savepoint savepoint) {
+        if (savepoint instanceof BranchSavepoint target) {
             seal.checkRollbackTo(target).ifPresent(this::recordViolation);
         }
-        return result;
     }
 
     @Override
@@ -188,7 +204,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     @Override
     public void whenReleased(Runnable action) {
         BranchConnection first = firstHandle();
-        if (first == null || first.isClosed()) {
+        if (first == null || first.isReleased()) {
             action.run();
         } else {
             onRelease = action;
@@ -197,7 +213,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
 
     @Override
     public void sealSavepoints(String reason) {
-        seal.apply(reason);
+        seal.sealAll(reason);
     }
 
     @Override
@@ -251,7 +267,8 @@ public final class UnitSession extends BranchSession implements BranchAccess {
             throw new DataAccessResourceFailureException("The branch has lost its connection", e);
         }
         try {
-            acquire.accept(permit.begin(endWait())::blockedBy);
+            BranchPermit.Activity waiting = permit.begin(endWait());
+            acquire.accept(waiting::blockedBy);
         } finally {
             permit.end();
         }

@@ -1,10 +1,6 @@
 package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.DatabaseGuard;
-import io.assent.participant.TransactionContext;
-import io.assent.participant.WorkOutsideBranchException;
-import io.assent.participant.internal.advice.AnnotationPointcuts;
-import io.assent.participant.internal.context.LateCommitWarning;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.XaPool;
@@ -12,34 +8,31 @@ import io.assent.participant.internal.jdbc.sql.DruidFilters;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.BranchVisibility;
-import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import io.assent.participant.internal.xa.spring.OutsideWorkErrors;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.spring.WorkPosition;
 import io.assent.participant.internal.xa.store.ReplicaDetector;
-import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.aop.scope.ScopedObject;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
- * Decides which connection a {@code DataSource} of the application returns.
+ * Decides which connection a {@code DataSource} of the application returns. {@link DataSourceProxies} sends every call
+ * of {@code getConnection} here.
  *
  * <p>A participant's data source returns the branch's connection inside a unit of work, and also outside of one if
- * the branch has earlier work that a query must see. Any other connection comes from the pool and may only read during
- * a distributed transaction.
+ * the branch has earlier work that a query must see. Any other connection comes from the pool as an {@link
+ * OutsideConnection}, which may only read during a distributed transaction.
+ *
+ * <p>A data source without a participant is either a wrapper or a router in front of a participant's, or it leads to
+ * another database. A unit of work may not use another database, because the branch would not include that work.
  */
 public final class WatchedDataSource {
 
@@ -54,60 +47,23 @@ public final class WatchedDataSource {
     private final BranchVisibility visibility;
     private final ReplicaDetector replicas;
     private final OutsideWorkErrors outsideWork;
-    private final LateCommitWarning independentQueries = new LateCommitWarning(
-            "ran a query under REQUIRES_NEW or NOT_SUPPORTED",
-            "Remove that propagation, and add @Branch if the method writes.");
-    private final LateCommitWarning queriesOfOtherThreads = new LateCommitWarning(
-            "ran a query on another thread", "Run the query on the request's thread, and pass its result on.");
+    private final OutsideWorkRules outsideRules;
     private volatile DatabaseGuard guard = DatabaseGuard.NONE;
+
+    /** Null unless this is a participant's data source. */
     private volatile @Nullable Owner owner;
 
     /** The participant whose data source this is. */
     private record Owner(String participant, DatabaseTraits traits, RoutedPools pools, TenantProbe tenants) {}
 
-    private WatchedDataSource(DataSource target, String name, UnitOfWorkTracker units, ReplicaDetector replicas) {
+    WatchedDataSource(DataSource target, String name, UnitOfWorkTracker units, ReplicaDetector replicas) {
         this.target = target;
         this.name = name;
         this.units = units;
         this.visibility = new BranchVisibility(units);
         this.replicas = replicas;
         this.outsideWork = new OutsideWorkErrors(units);
-    }
-
-    /** Returns a proxy of the data source. It has the same class, if that class can be extended. */
-    static DataSource watch(DataSource target, String name, UnitOfWorkTracker units, ReplicaDetector replicas) {
-        if (target instanceof InterceptedDataSource) {
-            return target;
-        }
-        WatchedDataSource watched = new WatchedDataSource(target, name, units, replicas);
-        ClassLoader targetLoader = target.getClass().getClassLoader();
-        boolean visible =
-                ClassUtils.isVisible(InterceptedDataSource.class, targetLoader); // False for a server's own pool.
-        ProxyFactory proxy = new ProxyFactory(target);
-        proxy.addInterface(InterceptedDataSource.class);
-        proxy.setProxyTargetClass(visible && AnnotationPointcuts.canBeSubclassed(target.getClass()));
-        if (isDynamicRouter(target)) {
-            DynamicRouter.install(target, proxy, units, replicas);
-        } else if (isRouter(target, SpringRouter.TYPE)) {
-            SpringRouter.install(target, name, proxy);
-        }
-        proxy.addAdvice((MethodInterceptor)
-                call -> "getConnection".equals(call.getMethod().getName())
-                        ? ConnectionSubclass.of(call.getMethod().getReturnType(), watched.connection(call))
-                        : call.proceed());
-        return (DataSource) proxy.getProxy(visible ? targetLoader : InterceptedDataSource.class.getClassLoader());
-    }
-
-    /** Returns whether this is the router of dynamic-datasource. A scoped one does not count, as its pools change. */
-    static boolean isDynamicRouter(DataSource dataSource) {
-        return isRouter(dataSource, DynamicRouter.TYPE);
-    }
-
-    private static boolean isRouter(DataSource dataSource, String type) {
-        ClassLoader loader = WatchedDataSource.class.getClassLoader();
-        return !(dataSource instanceof ScopedObject)
-                && ClassUtils.isPresent(type, loader)
-                && ClassUtils.resolveClassName(type, loader).isInstance(dataSource);
+        this.outsideRules = new OutsideWorkRules(this, units, outsideWork);
     }
 
     /** Returns the name of the bean, or that of the pool in its router. */
@@ -139,6 +95,17 @@ public final class WatchedDataSource {
         return owner != null;
     }
 
+    /** Returns the name of the participant whose data source this is, or null. */
+    @Nullable
+    String participant() {
+        Owner own = owner;
+        return own == null ? null : own.participant();
+    }
+
+    OutsideWorkRules outsideRules() {
+        return outsideRules;
+    }
+
     /** Returns whether the pool is known to lead to a replica of the database of this data source's participant. */
     boolean hasReplica(DataSource pool) throws SQLException {
         Owner own = owner;
@@ -147,7 +114,9 @@ public final class WatchedDataSource {
 
     /**
      * Returns whether a statement may run on this data source's connection although a router selects another one.
+     * The selected entry must lead to the same database or to a replica of it, and to the same tenant.
      *
+     * @param selected the router's entry that the application has selected for the statement
      * @param opened the router's entry that has opened the connection, or null if that is unknown
      */
     boolean canReplace(DataSource selected, @Nullable DataSource opened, Connection connection, String sql)
@@ -207,79 +176,34 @@ public final class WatchedDataSource {
         }
     }
 
-    /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
-    boolean mayChange() {
-        return units.isDeclaredIndependent()
-                || KnownCaller.BEAN_CREATION.isOnStack()
-                || KnownCaller.ISOLATED_WORK.isOnStack();
-    }
-
-    /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
-    void rejectChange(String sql) {
-        if (TransactionContext.current() != null && !mayChange()) {
-            throw changeOutsideUnit(sql);
-        }
-    }
-
     /** Returns whether this thread's queries have a branch to see. */
     boolean readsFromBranch() {
         return visibility.needBranch();
     }
 
-    /**
-     * Rejects a query that would miss the branch's changes. The session of a {@code SUPPORTS} method keeps the
-     * connection of its first query, even if the method changes data afterwards.
-     */
-    void rejectStaleRead(Connection connection, String sql) throws SQLException {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()
-                || TransactionSynchronizationManager.isActualTransactionActive()
-                || !readsFromBranch()
-                || mayChange()) {
-            return;
-        }
-        Owner own = owner;
-        if (own == null ? isReplicaOfChangedDatabase(connection) : visibility.hasChanges(own.participant())) {
-            throw outsideWork.ofStaleRead(sql);
-        }
-    }
-
-    /** Reports a query outside the branch. The transactions of libraries, such as Spring Session's, have no name. */
-    void warnIfChangesAreMissed() {
-        Owner own = owner;
-        String method = TransactionSynchronizationManager.getCurrentTransactionName();
-        if (own != null && method != null && visibility.missesFinishedUnits(own.participant())) {
-            independentQueries.report(method);
-        } else if (own != null && visibility.missesRequestThread(own.participant())) {
-            queriesOfOtherThreads.report(Objects.requireNonNullElse(method, "A task or a streamed response"));
-        }
-    }
-
-    /** Returns the error for a statement that changes data outside a unit of work. */
-    WorkOutsideBranchException changeOutsideUnit(String sql) {
-        return outsideWork.ofStatement(name, owner != null, sql);
-    }
-
-    private Connection connection(MethodInvocation call) throws SQLException {
+    /** Returns the connection for an intercepted call of {@code getConnection}. */
+    Connection connection(MethodInvocation call) throws SQLException {
         @Nullable Object[] arguments = call.getArguments();
         // The arguments are a login, or a time limit in Druid's variant of the method.
         boolean hasLogin = arguments.length == 2;
-        ConnectionSource direct = () -> DruidFilters.allowExemptions(proceed(call));
+        ConnectionSource direct = () -> DruidFilters.allowExemptions(DataSourceProxies.proceed(call));
         ConnectionSource pool = hasLogin ? direct : () -> HandlerAutoCommit.apply(direct.open());
         Owner own = owner;
         boolean inUnit = units.position() == WorkPosition.IN_UNIT;
         if (own == null) {
-            return otherConnection(pool, inUnit);
+            return connectionWithoutParticipant(pool, inUnit);
         }
-        Connection substitute = hasLogin ? null : own.tenants().substitute();
-        if (substitute != null) {
-            return substitute;
+        Connection forProbe = hasLogin ? null : own.tenants().connectionForProbe();
+        if (forProbe != null) {
+            return forProbe;
         }
         BranchSession session = inUnit ? unitSession(own) : readingSession(own);
         if (session == null) {
             return outside(pool);
         }
-        // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
-        if ((!inUnit || session.firstHandle() != null) && KnownCaller.ISOLATED_WORK.isOnStack()) {
+        // A unit's first connection belongs to its transaction manager, which spares most units the stack walk.
+        boolean forManager = inUnit && session.firstHandle() == null;
+        if (!forManager && KnownCaller.ISOLATED_WORK.isOnStack()) {
             session.abandon();
             return outside(pool);
         }
@@ -287,17 +211,7 @@ public final class WatchedDataSource {
         return DruidFilters.apply(target, session.open(hasLogin ? (String) arguments[0] : null));
     }
 
-    /** Continues an intercepted call of {@code getConnection}. */
-    static Connection proceed(MethodInvocation call) throws SQLException {
-        try {
-            return (Connection) Objects.requireNonNull(call.proceed());
-        } catch (SQLException | RuntimeException | Error e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new UndeclaredThrowableException(e);
-        }
-    }
-
+    /** Returns the session of the running unit, which must be one of this participant. */
     private BranchSession unitSession(Owner own) {
         if (units.activeAccess(own.participant()).orElse(null) instanceof UnitSession session) {
             return session;
@@ -305,15 +219,16 @@ public final class WatchedDataSource {
         throw outsideWork.ofOtherParticipant(name, own.participant());
     }
 
+    /** Begins a read in the branch, or returns null if this thread's queries have no branch here to see. */
     private @Nullable BranchSession readingSession(Owner own) {
         return visibility
                 .begin(own.participant())
-                .map(read -> new ReadSession(read, own.traits(), this::changeOutsideUnit))
+                .map(read -> new ReadSession(read, own.traits(), outsideRules::changeOutsideUnit))
                 .orElse(null);
     }
 
     /** A data source other than the participant's may still be a wrapper or a router that leads to it. */
-    private Connection otherConnection(ConnectionSource pool, boolean inUnit) throws SQLException {
+    private Connection connectionWithoutParticipant(ConnectionSource pool, boolean inUnit) throws SQLException {
         Connection connection = openOnPrimaryIfNeeded(pool);
         if (wraps(connection, BranchSession.class)) {
             return connection;
@@ -342,7 +257,8 @@ public final class WatchedDataSource {
         }
     }
 
-    private boolean isReplicaOfChangedDatabase(Connection connection) throws SQLException {
+    /** Returns whether the connection may lead to a replica of a database that this thread's transaction has changed. */
+    boolean isReplicaOfChangedDatabase(Connection connection) throws SQLException {
         boolean primary = wraps(connection, WatchedDataSource.class)
                 && connection.unwrap(WatchedDataSource.class).hasParticipant();
         return !primary && replicas.mayBeReplica(connection, visibility::hasChanges);

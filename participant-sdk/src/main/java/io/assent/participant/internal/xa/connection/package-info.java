@@ -12,6 +12,9 @@
  *       changes unless the application has declared them independent.
  * </ul>
  *
+ * <p>A routing data source adds a {@code RoutedConnection} in front, through which {@code SpringRouter} or {@code
+ * DynamicRouter} checks that each statement reaches the database that the application has selected.
+ *
  * <p>Each statement has one wrapper, {@code InterceptedStatement}, which sees only the calls that submit SQL. In a branch,
  * those calls involve three objects, each of which lives longer than the one before:
  *

@@ -42,7 +42,7 @@ final class H2Guard implements DatabaseGuard {
 
     @Override
     public Connection connection(Connection connection) {
-        SqlHandler statements = call -> onStatement(connection, call);
+        SqlHandler statements = statementHandler(connection);
         return JdbcProxies.of(Connection.class, connection, (proxy, method, args) -> {
             if (TRANSACTION_ENDING_METHODS.contains(method.getName())) {
                 return withLock(() -> JdbcProxies.forward(connection, method, args));
@@ -80,6 +80,10 @@ final class H2Guard implements DatabaseGuard {
             return false;
         }
         return call.executesBatch() || !isRead(call.sql());
+    }
+
+    private SqlHandler statementHandler(Connection connection) {
+        return call -> onStatement(connection, call);
     }
 
     private @Nullable Object onStatement(Connection connection, Call call) throws Throwable {
