@@ -1,10 +1,8 @@
 package io.assent.participant.internal.context;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.TransactionExecution;
@@ -121,23 +119,6 @@ public final class ThreadTransaction {
             callbacks.forEach(TransactionSynchronization::resume);
             callbacks.forEach(TransactionSynchronizationManager::registerSynchronization);
         };
-    }
-
-    /** Removes and returns the matching synchronizations. Synchronization must be active, and stays so. */
-    public static List<TransactionSynchronization> removeSynchronizations(
-            Predicate<TransactionSynchronization> matching) {
-        List<TransactionSynchronization> all = TransactionSynchronizationManager.getSynchronizations();
-        List<TransactionSynchronization> kept = new ArrayList<>();
-        List<TransactionSynchronization> removed = new ArrayList<>();
-        for (TransactionSynchronization each : all) {
-            (matching.test(each) ? removed : kept).add(each);
-        }
-        if (!removed.isEmpty()) {
-            TransactionSynchronizationManager.clearSynchronization();
-            TransactionSynchronizationManager.initSynchronization();
-            kept.forEach(TransactionSynchronizationManager::registerSynchronization);
-        }
-        return removed;
     }
 
     /**

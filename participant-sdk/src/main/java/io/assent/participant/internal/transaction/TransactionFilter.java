@@ -59,7 +59,12 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private @Nullable URI fallback;
     private @Nullable ReleasedCallers releasedCallers;
 
-    /** Creates the filter, with the timeout for requests that specify none. */
+    /**
+     * Creates the filter.
+     *
+     * @param defaultTimeout the timeout for requests that specify none
+     * @param local supplies the service's own branches, in which the request may work
+     */
     public TransactionFilter(CoordinatorClient coordinators, Duration defaultTimeout, Supplier<LocalBranches> local) {
         this.coordinators = coordinators;
         this.defaultTimeout = defaultTimeout;

@@ -48,7 +48,11 @@ public class BranchListener implements TransactionExecutionListener {
     private final Map<Initiator, EnclosingMethod> initiators = new ConcurrentHashMap<>();
     private final AtomicBoolean listenersChecked = new AtomicBoolean();
 
-    /** Creates a listener for the transaction manager with this bean name. */
+    /**
+     * Creates a listener for the given transaction manager.
+     *
+     * @param name the bean name of the transaction manager
+     */
     public BranchListener(String name, PlatformTransactionManager manager, UnitOfWorkTracker units) {
         this.name = name;
         this.manager = manager;
@@ -264,7 +268,7 @@ public class BranchListener implements TransactionExecutionListener {
 
     /** Takes the application's callbacks away from Spring. They run once the outcome of the unit's work is known. */
     private static void deferCallbacks(UnitOfWork unit) {
-        unit.addCallbacks(ThreadTransaction.removeSynchronizations(each -> !(each instanceof UnitSynchronization)));
+        unit.addCallbacks(Synchronizations.remove(each -> !(each instanceof UnitSynchronization)));
     }
 
     private @Nullable UnitOfWork unitOf(TransactionExecution transaction) {

@@ -47,6 +47,12 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
     private final Supplier<OrmSupport> orm;
     private final SpringTransactions spring;
 
+    /**
+     * Creates the advice, which is also its own pointcut.
+     *
+     * @param manager provides the transaction manager whose request-scoped resources independent work sets aside
+     * @param placeholders resolves placeholders in annotations
+     */
     public LocalTransactionInterceptor(
             UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,

@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
-import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import java.sql.Connection;
 import java.util.Collection;
@@ -29,7 +28,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     private static final TransactionContext.Scope NO_OP = () -> {};
 
-    static final boolean SPRING_JDBC = ClassUtils.isPresent(
+    private static final boolean SPRING_JDBC = ClassUtils.isPresent(
             "org.springframework.jdbc.datasource.ConnectionHolder", RequestResources.class.getClassLoader());
 
     private static final List<String> DATA_ACCESS_PACKAGES =
@@ -104,7 +103,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     /** Removes and returns the synchronizations that hold connections. The application's callbacks stay registered. */
     private static List<TransactionSynchronization> removeSessions() {
-        return ThreadTransaction.removeSynchronizations(
+        return Synchronizations.remove(
                 each -> DATA_ACCESS_PACKAGES.stream().anyMatch(each.getClass().getName()::startsWith));
     }
 

@@ -56,10 +56,14 @@ final class ThreadScope {
     /** Whether the thread has begun a read. The rows that it has read can outlast the read and the branch. */
     private boolean hasRead;
 
-    ThreadScope(TransactionContext context, EntryPoint entry, BooleanSupplier responseCommitted) {
+    private ThreadScope(TransactionContext context, EntryPoint entry, BooleanSupplier responseCommitted) {
         this.context = context;
         this.entry = entry;
         this.responseCommitted = responseCommitted;
+    }
+
+    static ThreadScope ofRequest(TransactionContext context, BooleanSupplier responseCommitted) {
+        return new ThreadScope(context, EntryPoint.REQUEST, responseCommitted);
     }
 
     /** Creates the scope of a method, which may run inside another scope of the same transaction. */

@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.context.ThreadTransaction;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.context.ApplicationEvent;
@@ -83,7 +82,7 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
             TransactionSynchronizationManager.setActualTransactionActive(true);
             try {
                 super.onApplicationEvent(event);
-                return ThreadTransaction.removeSynchronizations(each -> !before.contains(each));
+                return Synchronizations.remove(each -> !before.contains(each));
             } finally {
                 TransactionSynchronizationManager.setActualTransactionActive(false);
                 if (!active) {

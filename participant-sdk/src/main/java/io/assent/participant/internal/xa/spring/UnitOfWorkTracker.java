@@ -45,7 +45,11 @@ public final class UnitOfWorkTracker {
 
     private final Supplier<Optional<Supplier<Executor>>> contextCarrier;
 
-    /** The carrier passes a thread's values, such as the tenant, to its after-commit callbacks. */
+    /**
+     * Creates an instance for one service.
+     *
+     * @param contextCarrier carries a thread's values, such as the tenant, to its after-commit callbacks
+     */
     public UnitOfWorkTracker(
             Supplier<OwnParticipants> participants, Supplier<Optional<Supplier<Executor>>> contextCarrier) {
         this.participants = participants;
@@ -136,7 +140,7 @@ public final class UnitOfWorkTracker {
      * @throws IllegalTransactionStateException if a unit of another transaction has begun on this thread
      */
     public Scope enterRequest(TransactionContext context, BooleanSupplier responseCommitted) {
-        return enter(new ThreadScope(context, EntryPoint.REQUEST, responseCommitted));
+        return enter(ThreadScope.ofRequest(context, responseCommitted));
     }
 
     /**

@@ -9,12 +9,17 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * A read-write local transaction that runs inside a distributed transaction but outside its branch. It may read,
  * because its connection rejects each write. It cannot commit if it has a resource whose writes the SDK does not see.
  */
 final class UnjoinedTransaction implements TransactionSynchronization {
+
+    private static final boolean HAS_JDBC = ClassUtils.isPresent(
+            "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
+            UnjoinedTransaction.class.getClassLoader());
 
     private final String name;
     private final PlatformTransactionManager manager;
@@ -45,7 +50,7 @@ final class UnjoinedTransaction implements TransactionSynchronization {
     public void beforeCommit(boolean readOnly) {
         RequestResources.rejectForeign(manager, enclosingResources);
         try {
-            if (!(RequestResources.SPRING_JDBC
+            if (!(HAS_JDBC
                     && transaction instanceof DefaultTransactionStatus status
                     && status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc
                     && jdbc.hasConnectionHolder()

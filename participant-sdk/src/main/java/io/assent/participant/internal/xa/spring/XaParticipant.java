@@ -36,6 +36,15 @@ public final class XaParticipant {
     private final ResourceBinding binding;
     private final PendingRetries retries = new PendingRetries();
 
+    /**
+     * Creates the participant of one database.
+     *
+     * @param branches the branches that this instance holds
+     * @param drain tells whether a new branch may open during a shutdown
+     * @param identity the participant's ID and endpoint
+     * @param incarnations records which coordinators' transactions the database has taken part in
+     * @param binding the application's data source and transaction manager
+     */
     public XaParticipant(
             BranchRegistry branches,
             BranchDrain drain,
