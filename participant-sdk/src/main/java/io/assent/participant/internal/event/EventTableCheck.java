@@ -18,20 +18,24 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Aborts a transaction that stores an event in a tenant's own table. The registry looks for stale and failed
- * publications on threads without a tenant, so it would never resubmit that event. The advice must run inside the
- * repository's transaction.
+ * Aborts a transaction that stores an event in the table of a tenant's own schema. Spring Modulith's registry looks for
+ * stale and failed publications on threads without a tenant, so it would never resubmit that event.
+ *
+ * <p>This advice surrounds {@code EventPublicationRepository.create}, and must run inside the repository's transaction.
+ * If the unit of work has selected a schema or role, it compares the table that this thread sees with the one that a new
+ * thread sees.
  */
 public final class EventTableCheck implements MethodInterceptor {
 
     private static final String NO_TABLE = "";
 
     private final UnitOfWorkTracker units;
+
     /** Supplies the registry's template, or null if its table needs no check. */
     private final Supplier<@Nullable JdbcTemplate> template;
 
     /** The table that a thread without a tenant found last. */
-    private volatile String shared = NO_TABLE;
+    private volatile String sharedTable = NO_TABLE;
 
     public EventTableCheck(UnitOfWorkTracker units, Supplier<@Nullable JdbcTemplate> template) {
         this.units = units;
@@ -50,14 +54,15 @@ public final class EventTableCheck implements MethodInterceptor {
         if (jdbc == null) {
             return;
         }
-        Supplier<String> table = () -> Objects.requireNonNull(jdbc.execute(EventTableCheck::identifyTable));
-        String own = table.get();
-        if (own.equals(NO_TABLE) || own.equals(shared)) {
+        Supplier<String> tableOfThread = () -> Objects.requireNonNull(jdbc.execute(EventTableCheck::identifyTable));
+        String usedTable = tableOfThread.get();
+        if (usedTable.equals(NO_TABLE) || usedTable.equals(sharedTable)) {
             return;
         }
-        shared = CompletableFuture.supplyAsync(table, task -> BackgroundThreads.start("assent-events", task))
+        // A new thread inherits no tenant, so it finds the table that the registry's own threads use.
+        sharedTable = CompletableFuture.supplyAsync(tableOfThread, task -> BackgroundThreads.start("assent-events", task))
                 .join();
-        if (!own.equals(shared)) {
+        if (!usedTable.equals(sharedTable)) {
             String problem = "an event was stored in the table event_publication of a tenant's schema, from which it"
                     + " would never be resubmitted. Set spring.modulith.events.jdbc.schema to a shared schema";
             branch.recordViolation(problem);
@@ -65,7 +70,11 @@ public final class EventTableCheck implements MethodInterceptor {
         }
     }
 
-    /** PostgreSQL's driver does not report in which schema of the search path a query has found its table. */
+    /**
+     * Returns a text that identifies the table of publications that the connection sees. That is usually its catalog and
+     * schema, from the metadata of an empty result. On PostgreSQL it is the table's object ID, because the driver does
+     * not report in which schema of the search path a query has found its table.
+     */
     private static String identifyTable(Connection connection) throws SQLException {
         boolean postgres = connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
         String query = postgres

@@ -20,42 +20,54 @@ import org.springframework.modulith.events.core.TargetEventPublication;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Ensures that Spring Modulith resubmits the event that was published. A distributed transaction cannot publish an
- * event that its serializer would change. A stored event that this release cannot read in full is withheld from
- * resubmission, and stays in the registry as undelivered.
+ * Ensures that Spring Modulith resubmits the same event that was published. This advice applies to two beans:
+ *
+ * <ul>
+ *   <li>On the serializer, it stops a distributed transaction from publishing an event that would be read back changed.
+ *   <li>On the repository's queries for unfinished publications, it withholds each stored event that this release of the
+ *       application cannot read in full. That event stays in the registry as undelivered.
+ * </ul>
  */
 public final class StoredEventChecks implements MethodInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredEventChecks.class);
 
-    /** Set while a publication is read for its check, because only the serializer sees the stored text. */
+    /**
+     * Set while {@link #readable} reads the events. It asks the advice on the serializer to check each one, because only
+     * the serializer sees the stored text.
+     */
     private static final ThreadLocal<@Nullable Boolean> CHECKING = new ThreadLocal<>();
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Object result = invocation.proceed();
-        if (invocation.getThis() instanceof EventSerializer serializer) {
-            if (invocation.getMethod().getName().equals("serialize")) {
-                if (TransactionContext.current() != null) {
-                    requireFaithful(
-                            Objects.requireNonNull(invocation.getArguments()[0]),
-                            Objects.requireNonNull(result),
-                            serializer);
-                }
-            } else if (CHECKING.get() != null
-                    && result != null
-                    && invocation.getArguments()[0] instanceof String stored
-                    && stored.startsWith("{")) {
-                RenamedProperties.requireNone(
-                        JsonMapper.shared().readTree(stored),
-                        JsonMapper.shared()
-                                .readTree(serializer.serialize(result).toString()));
-            }
-            return result;
+        if (!(invocation.getThis() instanceof EventSerializer serializer)) {
+            return result instanceof List<?> publications ? readable(publications) : result;
         }
-        return result instanceof List<?> publications ? readable(publications) : result;
+        if (invocation.getMethod().getName().equals("serialize")) {
+            afterSerialize(serializer, invocation.getArguments()[0], result);
+        } else {
+            afterDeserialize(serializer, invocation.getArguments()[0], result);
+        }
+        return result;
     }
 
+    private static void afterSerialize(EventSerializer serializer, @Nullable Object event, @Nullable Object stored) {
+        if (TransactionContext.current() != null) {
+            requireFaithful(Objects.requireNonNull(event), Objects.requireNonNull(stored), serializer);
+        }
+    }
+
+    /** Fails if a property of the stored JSON object seems to have been renamed, so that the event has lost its value. */
+    private static void afterDeserialize(EventSerializer serializer, @Nullable Object stored, @Nullable Object event) {
+        if (CHECKING.get() != null && event != null && stored instanceof String json && json.startsWith("{")) {
+            RenamedProperties.requireNone(
+                    JsonMapper.shared().readTree(json),
+                    JsonMapper.shared().readTree(serializer.serialize(event).toString()));
+        }
+    }
+
+    /** Fails unless the stored form is read back as an equal event. */
     private static void requireFaithful(Object event, Object stored, EventSerializer serializer) {
         Optional<String> difference;
         try {
@@ -86,6 +98,7 @@ public final class StoredEventChecks implements MethodInterceptor {
         };
     }
 
+    /** Returns the publications whose events can be deserialized, and logs an error if there are others. */
     private static List<Object> readable(List<?> publications) {
         List<Object> readable = new ArrayList<>();
         RuntimeException failure = null;

@@ -48,12 +48,27 @@ final class BranchReportingResponse extends InterceptedResponse {
     private final LocalBranches local;
     private final Enlistment enlistment;
     private final @Nullable ReleasedCallers releasedCallers;
+
+    /**
+     * Whether the caller has asked for the list of branches to end with the item {@code end}. That tells a call without
+     * branches from one whose headers a gateway has removed, and carries parameters about the whole call.
+     */
     private final boolean expectsEndMarker;
+
     private final ReentrantLock lock = new ReentrantLock();
+
+    /** The list that the header has been set to, or null if it has not been set. */
     private @Nullable String reportedValue;
+
+    /** The parameters of {@code end} that {@link ReleasedCallers} need, or null until they are known. */
     private @Nullable String endParameters;
+
+    /** Whether the work of a failed optional call was undone or kept, or null if the caller is told neither. */
     private OptionalWork.@Nullable Result optionalResult;
+
+    /** Whether an error has replaced the application's response, whose body is then discarded. */
     private boolean replaced;
+
     private SerializedMembers serialized = new SerializedMembers(List.of(), null, "");
 
     /** The last list is kept, because every operation that can send the headers checks it again. */
@@ -107,25 +122,13 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     private void reportChanges(int status) throws IOException {
-        if (status != UNKNOWN_STATUS) {
-            state.rejectCallsInFlight();
-        }
-        state.incoming().rejection().ifPresent(message -> RejectedWork.onRaised(request, message));
-        if (status < SC_BAD_REQUEST) {
-            RejectedWork.escaped(request).ifPresent(state::abort);
-        }
-        state.incoming().optionalWork().ifPresent(work -> settle(work, status));
-        state.prepareAnswer();
+        finishWork(status);
         if (endParameters == null) {
             endParameters = releasedCallers == null ? "" : releasedCallers.parametersFor(request);
         }
         List<BranchMember> members = members();
         if (isCommitted()) {
-            if (!headerValue(members).equals(reportedValue)
-                    || enlistOrAbort(status, members).isPresent()) {
-                state.abort("the response was committed before the request's work had finished");
-                enlistment.abort(abortMessage(status));
-            }
+            abortUnlessStillAccurate(status, members);
             return;
         }
         Optional<ProblemResponse> problem = enlistOrAbort(status, members);
@@ -136,6 +139,30 @@ final class BranchReportingResponse extends InterceptedResponse {
         }
     }
 
+    /** Takes the steps that can still change the branches' votes, or mark the transaction rollback-only. */
+    private void finishWork(int status) {
+        if (status != UNKNOWN_STATUS) {
+            state.rejectCallsInFlight();
+        }
+        state.incoming().rejection().ifPresent(message -> RejectedWork.onRaised(request, message));
+        if (status < SC_BAD_REQUEST) {
+            // An exception handler may have turned rejected work into a success, which must not commit.
+            RejectedWork.escaped(request).ifPresent(state::abort);
+        }
+        state.incoming().optionalWork().ifPresent(work -> keepOrUndo(work, status));
+        state.prepareAnswer();
+    }
+
+    /** Aborts if the request has done work after its header was sent, because the caller would commit without it. */
+    private void abortUnlessStillAccurate(int status, List<BranchMember> members) {
+        if (!headerValue(members).equals(reportedValue)
+                || enlistOrAbort(status, members).isPresent()) {
+            state.abort("the response was committed before the request's work had finished");
+            enlistment.abort(abortMessage(status));
+        }
+    }
+
+    /** Informs the coordinators, and returns a problem if the response must not indicate success. */
     private Optional<ProblemResponse> enlistOrAbort(int status, List<BranchMember> members) {
         if (context.isRollbackOnly()
                 || members.stream().anyMatch(branch -> branch.member().vote() == Vote.NO)) {
@@ -152,22 +179,24 @@ final class BranchReportingResponse extends InterceptedResponse {
         String service = reason.map(AbortReason::branch)
                 .or(() -> state.ownMembers().stream().findFirst().map(BranchMember::participant))
                 .orElseGet(() -> request.getServerName() + ":" + request.getServerPort());
-        return call.map(FailedCall::label)
-                .orElseGet(() ->
-                        new AbortLabel(service, status >= SC_BAD_REQUEST ? String.valueOf(status) : "rollback-only"))
-                .before(call.map(FailedCall::explanation)
-                        .or(() -> reason.map(AbortReason::message))
-                        .orElse("A branch was rolled back"));
+        String failure = status >= SC_BAD_REQUEST ? String.valueOf(status) : "rollback-only";
+        AbortLabel label = call.map(FailedCall::label).orElseGet(() -> new AbortLabel(service, failure));
+        return label.before(call.map(FailedCall::explanation)
+                .or(() -> reason.map(AbortReason::message))
+                .orElse("A branch was rolled back"));
     }
 
-    /** The status that the caller sees decides, even if the request fails after sending it. */
-    private void settle(OptionalWork work, int status) {
+    /**
+     * Keeps or undoes the work of an optional call, which its caller can commit without. The status that the caller sees
+     * decides, even if the request fails after sending it.
+     */
+    private void keepOrUndo(OptionalWork work, int status) {
         if ((isCommitted() ? getStatus() : status) < SC_BAD_REQUEST) {
             work.beforeSuccess();
         } else if (HeaderValues.TRUE.equals(request.getHeader(Headers.UNDO))) {
             optionalResult = work.beforeError();
         } else {
-            // Programs mark a call in order to commit its work despite an error status, such as a recorded decline.
+            // Without Assent-Undo, work that has succeeded commits despite the error status, as a recorded decline must.
             work.keep();
             optionalResult = work.beforeError() == OptionalWork.Result.UNDONE ? OptionalWork.Result.UNDONE : null;
         }
@@ -194,14 +223,15 @@ final class BranchReportingResponse extends InterceptedResponse {
                 .orElse(value);
     }
 
-    /** Tells a service in the middle of a chain that it need not enlist the branches of this query (L9). */
+    /** Tells the caller if a query has used no changes, so that a service in a chain need not enlist its branches. */
     private String withUnchanged(String value) {
-        return expectsEndMarker
-                        && state.incoming().isQuery()
-                        && !state.outgoing().mayHaveUsedChanges()
-                        && state.branchesWithChanges().isEmpty()
-                ? BranchField.unchanged(value)
-                : value;
+        return expectsEndMarker && isQueryWithoutChanges() ? BranchField.unchanged(value) : value;
+    }
+
+    private boolean isQueryWithoutChanges() {
+        return state.incoming().isQuery()
+                && !state.outgoing().mayHaveUsedChanges()
+                && state.branchesWithChanges().isEmpty();
     }
 
     /** Rolls back work whose commit cannot be guaranteed, and ensures that the response is an error. */

@@ -33,10 +33,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Prevents a transaction from committing without the work of one received call, whose response may be lost or stripped
- * of its branch header (rule L9).
+ * of its branch header (rule L9). The initiator would not list that call's branches in its commit request. If a retry of
+ * the call then reported success, only half of the transaction would commit.
  *
- * <p>It enlists the branches before the response is sent, or aborts the transaction if one of them has rolled back.
- * Only {@link #start} may be called concurrently with the other methods.
+ * <p>Before the response is sent, {@link BranchReportingResponse} therefore <em>enlists</em> the branches, which makes
+ * them known to the coordinators, or aborts the transaction if one of them has rolled back. Only {@link #start} may be called concurrently with the other methods.
  */
 final class Enlistment {
 
@@ -53,7 +54,10 @@ final class Enlistment {
     private final TransactionId transaction;
     private final ReceivedCall call;
     private final Executor threads;
+
+    /** The enlistment request of each participant. One that the executor has discarded runs in {@link #complete}. */
     private final Map<String, FutureTask<BranchView>> requests = new ConcurrentHashMap<>();
+
     private boolean aborted;
 
     /** Creates an instance for the response to the request with which the context was received. */
@@ -100,6 +104,7 @@ final class Enlistment {
                 .toList();
         // The coordinators may have returned since an earlier request failed.
         requests.values().removeIf(request -> request.state() == Future.State.FAILED);
+        // This thread enlists the first branch itself, while other threads enlist the rest.
         branches.stream().skip(1).forEach(this::start);
         for (Member branch : branches) {
             Throwable failure = await(requestFor(branch));
@@ -126,7 +131,9 @@ final class Enlistment {
     }
 
     /**
-     * The request has a call count of zero, since the initiator is not known to have seen a response from the branch.
+     * Returns the branch's enlistment request, which may not have started.
+     *
+     * <p>The request has a call count of zero, since the initiator is not known to have seen a response from the branch.
      * The count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
      */
     private FutureTask<BranchView> requestFor(Member branch) {

@@ -19,15 +19,19 @@ import java.util.function.Supplier;
 /**
  * Keeps callers of release 0.0.6 from aborting while this service replaces an instance of that release.
  *
- * <p>Such a caller presents a proof with which the earlier instance skipped the enlistment. It suspects hidden work
- * unless the response names the same service, and then revokes the proof at the instances that it knows. This instance
- * never skips an enlistment, so it ignores the proof, names itself, and confirms every revocation.
+ * <p>In that release, a service could skip the enlistment of its branch if the caller sent a <em>proof</em>, {@code
+ * Assent-Path: proven}, that the response's headers reach it. If the response does not name the same service and
+ * route, the caller suspects work that it has not learned of. It then <em>revokes</em> the proof at the instances that it
+ * knows, with a PREPARE message whose token begins with {@code revoke:}.
+ *
+ * <p>This instance never skips an enlistment. It therefore ignores the proof, names itself in the response, and confirms
+ * every revocation.
  *
  * @param endpoint supplies the participant's endpoint once it is known
  */
 public record ReleasedCallers(String participant, Supplier<Optional<String>> endpoint) {
 
-    /** Returns the parameters that the end marker needs in the response, which are none unless the request has a proof. */
+    /** Returns the parameters that name this instance in {@code Assent-Branch}, or none unless the request has a proof. */
     String parametersFor(HttpServletRequest request) {
         String path = request.getHeader(Headers.PATH);
         if (path == null || !path.startsWith("proven;")) {
@@ -40,7 +44,7 @@ public record ReleasedCallers(String participant, Supplier<Optional<String>> end
                 .orElse("");
     }
 
-    /** Confirms the revocations among a coordinator's messages, and passes the others to the branches. */
+    /** Confirms each revocation among a coordinator's messages with a READ_ONLY vote, and passes the others on. */
     public static ReplyBatch answer(MessageBatch batch, Function<MessageBatch, ReplyBatch> branches) {
         List<MessageForm> others = new ArrayList<>();
         List<ReplyForm> replies = new ArrayList<>();

@@ -45,7 +45,8 @@ import org.springframework.web.context.request.async.WebAsyncUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Binds a {@link TransactionContext} to the request thread from the request's propagation headers. Makes the response,
+ * The entry point of a request that has the header {@code Assent-Transaction}. The filter reads the request's headers
+ * into a {@link TransactionContext}, and binds that to the thread while the application runs. It makes the response,
  * including an error response, list the branches used by this service and by downstream services.
  */
 public final class TransactionFilter extends OncePerRequestFilter {
@@ -104,7 +105,10 @@ public final class TransactionFilter extends OncePerRequestFilter {
         admit(context, request, response, chain);
     }
 
-    /** Turns a call away before the application sees it, so that the caller can send it to another instance. */
+    /**
+     * Serves the call, unless another instance holds its branch or this one is shutting down. In the latter case, it is
+     * turned away only if the caller has said that it can send the call again.
+     */
     private void admit(
             TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
@@ -116,18 +120,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
             return;
         }
         if (accepted.isEmpty() && request.getHeader(Headers.RESEND) != null) {
-            String received = String.join(" ", CredentialDigests.of(context.id(), request::getHeader));
-            response.setHeader(
-                    Headers.RESEND,
-                    received.isEmpty() ? HeaderValues.TRUE : HeaderValues.TRUE + ";credentials=\"" + received + "\"");
-            response.setHeader(HttpHeaders.CONNECTION, "close");
-            new ProblemResponse(
-                            ProblemType.NOT_READY,
-                            "This instance is shutting down and has not executed the call. Send it to another"
-                                    + " instance.",
-                            context.id(),
-                            fallback)
-                    .write(request, response);
+            askToResend(context, request, response);
             return;
         }
         try {
@@ -135,6 +128,21 @@ public final class TransactionFilter extends OncePerRequestFilter {
         } finally {
             accepted.ifPresent(LocalBranches.Scope::close);
         }
+    }
+
+    /**
+     * Responds that nothing has been executed. The digests prove that this instance has received the call's credentials,
+     * which the target of a redirect to another origin has not.
+     */
+    private void askToResend(TransactionContext context, HttpServletRequest request, HttpServletResponse response)
+            throws IOException {
+        String digests = String.join(" ", CredentialDigests.of(context.id(), request::getHeader));
+        response.setHeader(
+                Headers.RESEND,
+                digests.isEmpty() ? HeaderValues.TRUE : HeaderValues.TRUE + ";credentials=\"" + digests + "\"");
+        response.setHeader(HttpHeaders.CONNECTION, "close");
+        String detail = "This instance is shutting down and has not executed the call. Send it to another instance.";
+        new ProblemResponse(ProblemType.NOT_READY, detail, context.id(), fallback).write(request, response);
     }
 
     /** Sets the URL at which callers can reach other instances while this one shuts down. */
@@ -158,7 +166,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
         LocalBranches branches = local.get();
         Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
         if (HeaderValues.TRUE.equals(request.getHeader(Headers.REQUIRED))) {
-            // Otherwise the caller may commit while this call is still running, which an enlistment would prevent.
+            // The caller cannot commit without the response, so the enlistment can overlap the work. Any other caller may
+            // stop waiting and commit, which an early enlistment would prevent.
             ContextState.of(context).incoming().markRequired(enlistment::start);
         }
         BranchReportingResponse reporting =
@@ -169,16 +178,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
         try {
-            TransactionContext.Scope entered = branches.enterRequest(context, reporting::isCommitted);
-            try {
-                chain.doFilter(request, reporting);
-            } catch (ServletException | RuntimeException e) {
-                if (!handle(NestedExceptionUtils.getMostSpecificCause(e), request, reporting)) {
-                    throw e;
-                }
-            } finally {
-                entered.close();
-            }
+            runApplication(branches.enterRequest(context, reporting::isCommitted), request, reporting, chain);
             status = request.isAsyncStarted() ? BranchReportingResponse.UNKNOWN_STATUS : reporting.getStatus();
         } finally {
             try {
@@ -195,7 +195,26 @@ public final class TransactionFilter extends OncePerRequestFilter {
         }
     }
 
-    /** Handles an exception of the SDK that no exception handler has seen, such as one from a servlet filter. */
+    /** Runs the rest of the filter chain, and then closes the scope in which the thread may use the branches. */
+    private static void runApplication(
+            TransactionContext.Scope entered, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        try {
+            chain.doFilter(request, response);
+        } catch (ServletException | RuntimeException e) {
+            if (!handle(NestedExceptionUtils.getMostSpecificCause(e), request, response)) {
+                throw e;
+            }
+        } finally {
+            entered.close();
+        }
+    }
+
+    /**
+     * Handles an exception of the SDK that no exception handler has seen, such as one from a servlet filter.
+     *
+     * @return false if the exception is left to the container
+     */
     private static boolean handle(Throwable failure, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
         if (failure instanceof BranchRefusedException rejection && !response.isCommitted()) {

@@ -43,7 +43,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
-/** The participant's database: the application's pool, the dialect, and the SDK's own pool for branches. */
+/**
+ * The participant's database: the application's pool, the dialect, and the SDK's own pool for branches.
+ *
+ * <p>The auto-configuration sets it up in two steps. The constructor checks the database and creates the SDK's pool.
+ * {@link #open} then creates or validates the tables, and returns the parts that a participant is built from.
+ */
 public final class ParticipantDatabase implements AutoCloseable {
 
     private static final Pattern EMBEDDED_H2 = Pattern.compile("jdbc:([\\w-]+:)?h2:(?!tcp:|ssl:)");
@@ -73,7 +78,7 @@ public final class ParticipantDatabase implements AutoCloseable {
      * The database once its tables exist.
      *
      * @param resource its branches
-     * @param ledger its incarnations and horizons
+     * @param ledger its records of the coordinator groups that it has worked with, and of their horizons
      * @param access creates the access of a unit of work to its branch
      * @param tables its records of branches
      * @param waits the waits of its branches
@@ -94,7 +99,7 @@ public final class ParticipantDatabase implements AutoCloseable {
     private final XaPool pool;
     private final TableLocator locator;
 
-    /** The result of the locator, once the database is open. */
+    /** The qualifier of the participant's table names, once the database is open. */
     private volatile @Nullable String tablePrefix;
 
     /**
@@ -213,7 +218,10 @@ public final class ParticipantDatabase implements AutoCloseable {
                 new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
     }
 
-    /** Work that waits for the application's locks must not occupy the spare connections, which recovery needs. */
+    /**
+     * Returns local transactions on the application's pool. Their work can wait for the application's locks, and so must
+     * not occupy the spare connections of the SDK's pool, which recovery needs.
+     */
     private LocalTransactions onApplicationPool() {
         DataSource guarded = new DelegatingDataSource(dataSource.target()) {
             @Override

@@ -8,7 +8,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The library code that the SDK recognizes on the thread's stack. No other class walks the stack. */
+/**
+ * The library code that the SDK recognizes on the thread's stack. A connection does not reveal why it was requested, so
+ * the SDK asks {@link #isOnStack} where a library needs special treatment. No other class walks the stack.
+ */
 public enum KnownCaller {
 
     /**
@@ -39,10 +42,15 @@ public enum KnownCaller {
      */
     STATEMENT_TEMPLATE(
             Reach.ALL,
-            withSignature("org\\.springframework\\.jdbc\\.core\\.JdbcTemplate\\(.*StatementCallback"
-                    + "|org\\.mybatis\\.spring\\.|org\\.jooq\\.impl\\.AbstractQuery\\(")),
+            withSignature(
+                    "org\\.springframework\\.jdbc\\.core\\.JdbcTemplate\\(.*StatementCallback",
+                    "org\\.mybatis\\.spring\\.",
+                    "org\\.jooq\\.impl\\.AbstractQuery\\(")),
 
-    /** Hibernate writes a postponed change, or the SDK runs its own statement. A router's key applies to neither. */
+    /**
+     * Hibernate flushes a change, or the SDK runs its own statement. The current key of a routing data source applies to
+     * neither.
+     */
     UNROUTED_WORK(
             Reach.ALL, inClass("org.hibernate.event.internal.AbstractFlushingEventListener", Sql.class.getName()));
 
@@ -98,9 +106,9 @@ public enum KnownCaller {
         return frame -> classes.contains(frame.getClassName());
     }
 
-    /** Matches the beginning of a frame's class name, which is followed by its method's descriptor. */
-    private static Predicate<StackFrame> withSignature(String regex) {
-        Pattern pattern = Pattern.compile(regex);
+    /** Matches a frame whose class name and method descriptor, as in {@code a.B(I)V}, begin with one of the patterns. */
+    private static Predicate<StackFrame> withSignature(String... patterns) {
+        Pattern pattern = Pattern.compile(String.join("|", patterns));
         return frame ->
                 pattern.matcher(frame.getClassName() + frame.getDescriptor()).lookingAt();
     }

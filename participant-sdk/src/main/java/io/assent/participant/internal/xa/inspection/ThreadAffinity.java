@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
@@ -20,31 +21,38 @@ import org.springframework.util.ClassUtils;
  * service, it completes after the response. A callback then cannot release the request thread's lock or clear its
  * {@code ThreadLocal}, and a caller's lock does not last until the commit.
  *
- * <p>Java cannot list the locks and values of a thread at an acceptable cost, so this class reads bytecode.
+ * <p>Java cannot list the locks and values of a thread at an acceptable cost, so this class reads bytecode. An
+ * instance is one scan, which collects the uses of locks and {@code ThreadLocal}s in a method and those that it calls.
  */
 public final class ThreadAffinity {
 
-    private static final int MAX_DEPTH = 3;
+    /** How many calls deep a scan follows a callback. */
+    private static final int MAX_CALL_DEPTH = 3;
+
+    /** The packages whose code is not scanned. */
     private static final Pattern NOT_FOLLOWED =
             Pattern.compile("(java|javax|jakarta|kotlin|org/springframework(?!/integration)|org/slf4j)/");
-    private static final Pattern ACQUISITION = Pattern.compile("lock|lockInterruptibly|tryLock");
 
     private static final ClassValue<Optional<String>> FINDINGS = new ClassValue<>() {
         @Override
         protected Optional<String> computeValue(Class<?> type) {
-            return new ThreadAffinity(type).find();
+            return new ThreadAffinity(type).findInCallback();
         }
     };
 
     private enum Use {
         LOCK,
         UNLOCK,
+        /** A {@code synchronized} method or block. */
         MONITOR,
-        SET,
-        REMOVE
+        SET_THREAD_LOCAL,
+        /** {@code remove()}, {@code set(null)} or {@code get().clear()}. */
+        CLEAR_THREAD_LOCAL
     }
 
+    /** The class at which the scan starts. Its class loader provides the bytecode. */
     private final Class<?> origin;
+
     private final Set<Use> uses = EnumSet.noneOf(Use.class);
     private final Set<String> visited = new HashSet<>();
 
@@ -64,38 +72,40 @@ public final class ThreadAffinity {
 
     /** Returns a caller within this request that takes a lock or a monitor, and so probably holds it now. */
     static Optional<String> findLockingCaller() {
-        return KnownCaller.find(KnownCaller.Reach.REQUEST, ThreadAffinity::locks)
+        return KnownCaller.find(KnownCaller.Reach.REQUEST, ThreadAffinity::holdsLock)
                 .map(Object::toString);
     }
 
-    private static boolean locks(StackWalker.StackFrame frame) {
+    private static boolean holdsLock(StackWalker.StackFrame frame) {
         ThreadAffinity method = new ThreadAffinity(frame.getDeclaringClass());
         method.scan(
                 Type.getInternalName(frame.getDeclaringClass()),
                 frame.getMethodName() + frame.getDescriptor(),
-                MAX_DEPTH);
+                /* callsToFollow= */ 0);
+        // A method that will unlock has probably locked before the call that is running now.
         return method.uses.contains(Use.UNLOCK) || method.uses.contains(Use.MONITOR);
     }
 
-    private Optional<String> find() {
+    /** Returns what the callback undoes without having done it itself, so that it depends on the request's thread. */
+    private Optional<String> findInCallback() {
         for (Method method : List.of(
                 ClassUtils.getMethod(origin, "afterCommit"),
                 ClassUtils.getMethod(origin, "afterCompletion", int.class))) {
             scan(
                     Type.getInternalName(method.getDeclaringClass()),
                     method.getName() + Type.getMethodDescriptor(method),
-                    0);
+                    MAX_CALL_DEPTH);
         }
         if (uses.contains(Use.UNLOCK) && !uses.contains(Use.LOCK)) {
             return Optional.of("releases a lock");
         }
-        return uses.contains(Use.REMOVE) && !uses.contains(Use.SET)
+        return uses.contains(Use.CLEAR_THREAD_LOCAL) && !uses.contains(Use.SET_THREAD_LOCAL)
                 ? Optional.of("clears a ThreadLocal")
                 : Optional.empty();
     }
 
-    private void scan(String owner, String signature, int depth) {
-        if (depth > MAX_DEPTH || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
+    private void scan(String owner, String signature, int callsToFollow) {
+        if (callsToFollow < 0 || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
             return;
         }
         Bytecode.read(owner, origin.getClassLoader(), (access, method) -> {
@@ -105,7 +115,7 @@ public final class ThreadAffinity {
             if ((access & Opcodes.ACC_SYNCHRONIZED) != 0) {
                 uses.add(Use.MONITOR);
             }
-            return new UseCollector(depth);
+            return new UseCollector(callsToFollow);
         });
     }
 
@@ -115,30 +125,45 @@ public final class ThreadAffinity {
                 && expected.isAssignableFrom(ClassUtils.resolveClassName(name, origin.getClassLoader()));
     }
 
+    /** Visits the instructions of one method, records its uses, and scans the methods that it calls. */
     private final class UseCollector extends Bytecode.CallVisitor {
 
-        private final int depth;
+        private final int callsToFollow;
+
+        /** Whether the latest operand is the constant null, as in {@code set(null)}. */
         private boolean afterNull;
+
+        /** Whether the latest call was {@code ThreadLocal.get()}, as in {@code get().clear()}. */
         private boolean afterGet;
 
-        UseCollector(int depth) {
-
-            this.depth = depth;
+        UseCollector(int callsToFollow) {
+            this.callsToFollow = callsToFollow;
         }
 
         @Override
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            boolean clearsValue = afterGet && name.equals("clear");
-            boolean setsValue = name.equals("set") && !afterNull;
+            Use use = classify(owner, name);
             afterGet = name.equals("get") && isA(ThreadLocal.class, owner);
             afterNull = false;
-            if (clearsValue || ((name.equals("set") || name.equals("remove")) && isA(ThreadLocal.class, owner))) {
-                uses.add(setsValue ? Use.SET : Use.REMOVE);
-            } else if ((name.equals("unlock") || ACQUISITION.matcher(name).matches()) && isA(Lock.class, owner)) {
-                uses.add(name.equals("unlock") ? Use.UNLOCK : Use.LOCK);
+            if (use != null) {
+                uses.add(use);
             } else {
-                scan(owner, name + descriptor, depth + 1);
+                scan(owner, name + descriptor, callsToFollow - 1);
             }
+        }
+
+        private @Nullable Use classify(String owner, String method) {
+            return switch (method) {
+                case "clear" -> afterGet ? Use.CLEAR_THREAD_LOCAL : null;
+                case "remove" -> isA(ThreadLocal.class, owner) ? Use.CLEAR_THREAD_LOCAL : null;
+                case "set" -> {
+                    Use use = afterNull ? Use.CLEAR_THREAD_LOCAL : Use.SET_THREAD_LOCAL;
+                    yield isA(ThreadLocal.class, owner) ? use : null;
+                }
+                case "lock", "lockInterruptibly", "tryLock" -> isA(Lock.class, owner) ? Use.LOCK : null;
+                case "unlock" -> isA(Lock.class, owner) ? Use.UNLOCK : null;
+                default -> null;
+            };
         }
 
         @Override

@@ -20,7 +20,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Releases the publications of aborted transactions from Spring Modulith's registry. The registry keeps each one in
  * memory until its listener has run, which never happens after a rollback.
  *
- * <p>A publication is released by the transaction whose commit would have called its listener.
+ * <p>This advice surrounds {@code EventPublicationRegistry.store}. It ties each stored publication to the transaction
+ * whose commit would call the listener: the Spring transaction if there is one, or else the distributed transaction.
  */
 public final class AbortedPublications implements MethodInterceptor {
 
@@ -50,16 +51,24 @@ public final class AbortedPublications implements MethodInterceptor {
             TransactionSynchronization release = releaseAfterRollback(publications);
             if (TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(release);
-            } else if (context.isInitiated()
-                    && ContextState.of(context).isActiveOnThisThread()
-                    && !units.position().isSeparate()) {
+            } else if (isInInitiatingMethod(context)) {
                 context.registerSynchronization(release);
             }
         }
         return stored;
     }
 
-    /** Such a transaction need not be a unit of work, so its commit could call the listener before the outcome. */
+    /** Returns whether the distributed transaction itself delivers the event, as {@link TransactionalEvents} arranges. */
+    private boolean isInInitiatingMethod(TransactionContext context) {
+        return context.isInitiated()
+                && ContextState.of(context).isActiveOnThisThread()
+                && !units.position().isSeparate();
+    }
+
+    /**
+     * Rejects an event in a read-only Spring transaction. That may run outside the branch, where its commit would call
+     * the listener before the outcome is known.
+     */
     private static void rejectIfReadOnly() {
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
@@ -69,7 +78,10 @@ public final class AbortedPublications implements MethodInterceptor {
         }
     }
 
-    /** Uses another thread, because an enclosing unit of this one may still lock the publication's row. */
+    /**
+     * Returns a callback that releases the publications after a rollback. It does so on another thread, because an
+     * enclosing unit of work on this thread may still lock a publication's row.
+     */
     private TransactionSynchronization releaseAfterRollback(Collection<?> publications) {
         return new TransactionSynchronization() {
             @Override

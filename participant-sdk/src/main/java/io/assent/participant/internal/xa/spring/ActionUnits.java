@@ -19,11 +19,16 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Provides the unit of work in which an action runs, and rejects callers whose work is not part of a branch. */
+/**
+ * Provides the unit of work in which an action runs. An action is an effect outside the database, such as writing a
+ * file, that is confirmed or cancelled according to the outcome of a branch. It therefore needs a branch that can write,
+ * and this class rejects callers whose work is not part of one.
+ */
 public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
 
     /**
-     * A running unit of work whose branch holds the key of its row (F2).
+     * A running unit of work in a branch that can write. Such a branch has a row in {@code assent_branch}, which will
+     * later prove whether it has committed (F2).
      *
      * @param participant the ID of the participant in whose branch the unit works
      * @param isInMainDatabase whether that is the service's main participant
@@ -69,7 +74,12 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         }
         WritingUnit writing = requireWriting(action, units.active());
         Object result = work.apply(writing);
-        // The action is recorded in one branch, so the savepoints of the enclosing units no longer cover all work.
+        sealSavepointsOfOtherUnits(action, writing);
+        return result;
+    }
+
+    /** Forbids the units in other databases to return to their savepoints, because that would not undo the action. */
+    private void sealSavepointsOfOtherUnits(String action, WritingUnit writing) {
         for (UnitOfWork other : units.all()) {
             if (other.access() != writing.access()) {
                 other.access()
@@ -78,7 +88,6 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                                 + "\". Run the action outside that database's methods");
             }
         }
-        return result;
     }
 
     /**
@@ -87,19 +96,16 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      */
     public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
         if (units.position().isSeparate()) {
-            for (UnitOfWork unit : unitsReachableFromSeparateWork()) {
-                Object unused = work.apply(describe(unit));
+            for (UnitOfWork unit : changedUnitsStillBound()) {
+                Object unused = work.apply(enterBranch(unit));
             }
             return;
         }
         TransactionContext context = requireWritingContext(action);
-        List<XaParticipant> all = units.participants().all();
-        List<XaParticipant> changed = all.stream()
-                .filter(participant -> units.hasChanges(participant, context))
-                .toList();
+        List<XaParticipant> participants = changedOrMainParticipants(context);
         Scope entered = units.enterMethod(context); // Lets a plain Spring transaction become a unit, even in a request.
         try (entered) {
-            for (XaParticipant participant : changed.isEmpty() ? all.subList(0, 1) : changed) {
+            for (XaParticipant participant : participants) {
                 Optional<UnitOfWork> open = units.activeUnitOf(participant);
                 Object unused = open.isPresent()
                         ? work.apply(requireWriting(action, open))
@@ -108,15 +114,27 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         }
     }
 
+    private List<XaParticipant> changedOrMainParticipants(TransactionContext context) {
+        List<XaParticipant> all = units.participants().all();
+        List<XaParticipant> changed = all.stream()
+                .filter(participant -> units.hasChanges(participant, context))
+                .toList();
+        return changed.isEmpty() ? all.subList(0, 1) : changed;
+    }
+
     /** Returns whether this thread's changes may belong to a distributed transaction. */
     public boolean isInDistributedTransaction() {
         return TransactionContext.current() != null
                 && (!units.position().isSeparate()
-                        || !unitsReachableFromSeparateWork().isEmpty());
+                        || !changedUnitsStillBound().isEmpty());
     }
 
-    /** Spring suspends only the manager that independent work names, so that work can still change other branches. */
-    private List<UnitOfWork> unitsReachableFromSeparateWork() {
+    /**
+     * Returns the units with changes that this thread can still reach from {@code REQUIRES_NEW} or {@code
+     * NOT_SUPPORTED}. Spring suspends only the transaction of the manager that the annotation names, so the connections
+     * of other databases stay bound to the thread.
+     */
+    private List<UnitOfWork> changedUnitsStillBound() {
         return units.all().stream()
                 .filter(unit ->
                         unit.access().isUsedByCurrentTransaction() && units.hasChanges(unit.owner(), unit.context()))
@@ -154,19 +172,22 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         return candidate
                 .filter(unit -> unit.hasStarted() && !unit.isCompleted())
                 .filter(unit -> unit.branch().work().filter(Work::writing).isPresent())
-                .map(this::describe)
+                .map(this::enterBranch)
                 .orElseThrow(
                         () -> rejection(action, "outside the branch", "Annotate the calling method with @Branch."));
     }
 
-    /** Makes the unit enter its branch, if it has not yet done so. */
-    private WritingUnit describe(UnitOfWork unit) {
+    /** Describes the unit, which enters its branch if it has not yet done so. */
+    private WritingUnit enterBranch(UnitOfWork unit) {
         XaParticipant owner = unit.owner();
         return new WritingUnit(
                 unit.branch().transaction(), owner.id(), units.participants().isMain(owner), unit.access());
     }
 
-    /** The unit commits even if the work throws, so that the caller decides whether that aborts the transaction. */
+    /**
+     * Runs the work in a new Spring transaction, which becomes a unit. That commits even if the work throws, because a
+     * rollback would abort the distributed transaction, and the caller may want to handle the exception.
+     */
     private @Nullable Object inNewUnit(
             String action, XaParticipant participant, Function<WritingUnit, @Nullable Object> work) {
         PlatformTransactionManager manager = participant

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Undoes the work of one unit by a rollback to a savepoint, so that the branch survives the unit's failure. Two kinds of
- * unit have such a savepoint: a method with a retry annotation, and every unit of an optional call.
+ * unit have such a savepoint: a method with a retry annotation, and every unit of an optional call, which is a request
+ * whose caller can commit without it.
  *
  * <p>A rollback undoes only this branch's SQL. The attempt therefore watches for the unit's other effects, which are
  * writing calls to services and units in other databases.
@@ -31,6 +32,7 @@ final class Attempt {
     /** The host of a writing call that the unit has made, possibly on another thread. */
     private volatile @Nullable String calledHost;
 
+    /** Whether the unit has run inside or around a unit of another database. */
     private boolean overlapsOtherUnit;
 
     Attempt(TransactionContext context, BranchAccess access) {
@@ -39,7 +41,7 @@ final class Attempt {
         this.watchingCalls = ContextState.of(context).onWritingCall(this::recordWritingCall);
     }
 
-    /** The application's own savepoints cannot undo the call either. */
+    /** Records a call that no rollback can undo, neither to this savepoint nor to one of the application's own. */
     private void recordWritingCall(String host) {
         calledHost = host;
         access.sealSavepoints("a rollback to a savepoint cannot undo the call to " + host
@@ -75,7 +77,10 @@ final class Attempt {
         return calledHost == null && !overlapsOtherUnit && rollBack();
     }
 
-    /** Undoes the running unit of an optional call if the caller can still learn of that, and returns whether it has. */
+    /**
+     * Undoes the running unit of an optional call, and returns whether it has. That is too late once a successful
+     * response may have been sent, because the caller would commit in the belief that the work exists.
+     */
     boolean undoInOptionalCall(OptionalWork call, OwnMember member, String failure) {
         if (calledHost != null) {
             call.cannotUndo("it has called " + calledHost);
@@ -94,21 +99,26 @@ final class Attempt {
     boolean registerWithCall(
             OptionalWork call, LiveBranch branch, UnitCallbacks callbacks, BooleanSupplier inLaterUnit) {
         int position = branch.endedUnits().kept() + 1;
-        // Otherwise nothing needs undoing, and a rollback would remove the branch's row that a later unit has inserted.
         boolean writing = branch.work().filter(Work::writing).isPresent();
         return call.addWork(() -> {
             callbacks.markUndone();
-            if (writing && inLaterUnit.getAsBoolean()) {
+            if (!writing) {
+                // There is no SQL to undo. If a later unit has written, a rollback would remove the branch's row in
+                // assent_branch, which that unit has inserted.
+                return;
+            }
+            if (inLaterUnit.getAsBoolean()) {
                 call.cannotUndo(
                         "a second @Branch method has sent the error response itself. Throw an exception instead");
-            } else if (writing) {
+            } else {
                 undoEndedUnit(branch, position).ifPresent(call::cannotUndo);
             }
         });
     }
 
     /**
-     * A rollback also discards all later work, so it is possible only while the unit is the latest one in its branch.
+     * Undoes a unit that has ended. The rollback would also discard all later work, so the unit must still be the latest
+     * one in its branch.
      *
      * @param position the number of units in the branch, up to and including this one
      * @return the obstacle, or empty if the unit has been undone

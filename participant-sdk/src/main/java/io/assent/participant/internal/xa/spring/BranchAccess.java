@@ -8,12 +8,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Gives one unit of work access to the resource of its branch. Confined to the unit's thread, except for {@link
- * #cancel} and {@link #disconnect}.
+ * The view that one {@code UnitOfWork} has of its branch's <em>resource</em>, which is the database connection. The
+ * implementation sees each of the application's statements, and so can report errors and enforce restrictions.
+ *
+ * <p>An instance is confined to the unit's thread, except for {@link #cancel} and {@link #disconnect}.
  */
 public interface BranchAccess {
 
-    /** Returns the first error of the resource, which may have undone work of the branch (rule P10), or null. */
+    /** Returns the first error of the resource, which may have rolled back work of the branch, or null. */
     @Nullable
     String error();
 
@@ -21,6 +23,7 @@ public interface BranchAccess {
     @Nullable
     String violation();
 
+    /** Forbids the commit of the work, even if the application catches the exception that reports the reason. */
     void recordViolation(String reason);
 
     /** Returns whether the current Spring transaction uses this access. */
@@ -55,7 +58,10 @@ public interface BranchAccess {
     /** Undoes the work since the savepoint, including any violation, and returns whether that succeeded. */
     boolean rollBackTo(Savepoint savepoint);
 
-    /** Makes a change a {@linkplain #violation violation}. The branch itself may have to accept other units' changes. */
+    /**
+     * Makes any change by this unit a {@linkplain #violation violation}. The connection itself cannot be read-only,
+     * because other units of the branch may write.
+     */
     void declareReadOnly();
 
     /**
@@ -87,5 +93,6 @@ public interface BranchAccess {
     /** Cancels the access because the deadline has passed, and closes its connection (rule P15). */
     void disconnect();
 
+    /** Ends the access, because its unit has ended. The branch itself stays open. */
     void end();
 }

@@ -75,68 +75,84 @@ public final class BranchInterceptor implements MethodInterceptor {
             case LOCAL -> invokeLocally(invocation, method);
             case JOIN_UNIT -> method.invokeJoining(invocation);
             case BEGIN_UNIT -> invokeInNewUnit(invocation, method);
+            default -> throw rejection(destination, method);
+        };
+    }
+
+    private static RuntimeException rejection(Destination destination, BranchMethod method) {
+        return switch (destination) {
             case REJECT_NO_DISTRIBUTED_TRANSACTION ->
-                throw new BranchRefusedException(
+                new BranchRefusedException(
                         ProblemType.TRANSACTION_REQUIRED,
                         null,
                         method.name() + " requires a distributed transaction, but " + explainMissingTransaction());
             case REJECT_NO_PARTICIPANT ->
-                throw new WorkOutsideBranchException(
+                new WorkOutsideBranchException(
                         method.name() + " is annotated with @Branch, but this service has no participant ID. Set"
                                 + " assent.participant.id.");
             case REJECT_OTHER_THREAD ->
-                throw new WorkOutsideBranchException(method.name()
+                new WorkOutsideBranchException(method.name()
                         + " was called on another thread. The transaction is propagated to other threads, but its"
                         + " branch is not. Call the method on the thread that handles the request, and in a coroutine"
                         + " before it first suspends or changes its dispatcher.");
             case REJECT_INSIDE_LOCAL_TRANSACTION ->
-                throw ErrorMessages.illegalState(method.name()
+                ErrorMessages.illegalState(method.name()
                         + " is annotated with @Branch and was called inside a local transaction, whose changes"
                         + " would commit outside the branch. Add @Branch to the outermost @Transactional method."
                         + ThreadTransaction.RULE_HINT);
-            default -> throw new IllegalStateException("A @Branch method cannot have the destination " + destination);
+            default -> new IllegalStateException("A @Branch method cannot have the destination " + destination);
         };
     }
 
     /**
-     * The advice inside the method's own {@code @Transactional}, which only joins the transaction of this interceptor.
-     * It passes the method's rollback-only mark on, because Spring would otherwise report the rollback as unexpected.
+     * A second advice, for a {@code @Branch} method that also has {@code @Transactional}. The transaction of that
+     * annotation only joins the one that this interceptor has begun. If the method marks it rollback-only, Spring would
+     * therefore throw {@code UnexpectedRollbackException}, which it does not without {@code @Branch}. This advice runs
+     * inside both transactions, and passes the mark on to the outer one.
      */
     public static @Nullable Object passOnRollbackOnly(MethodInvocation invocation) throws Throwable {
         try {
             return invocation.proceed();
         } finally {
-            if (((ProxyMethodInvocation) invocation).getUserAttribute(BranchMethod.STATUS)
-                            instanceof TransactionStatus outer
-                    && TransactionAspectSupport.currentTransactionStatus() instanceof DefaultTransactionStatus own
-                    && own.isLocalRollbackOnly()
-                    && own.hasTransaction()
-                    && !own.isNewTransaction()
-                    && !own.hasSavepoint()) {
+            Object status = ((ProxyMethodInvocation) invocation).getUserAttribute(BranchMethod.STATUS);
+            if (status instanceof TransactionStatus outer
+                    && TransactionAspectSupport.currentTransactionStatus() instanceof DefaultTransactionStatus inner
+                    && inner.isLocalRollbackOnly()
+                    && onlyJoins(inner)) {
                 outer.setRollbackOnly();
             }
         }
     }
 
-    private static boolean mayRunLocally(BranchMethod method) {
-        return method.annotation().outside() == BranchOutside.LOCAL
-                && (method.readOnly() || !isInRequestWhere(Headers.UNPROPAGATED, /* present= */ true));
+    private static boolean onlyJoins(DefaultTransactionStatus status) {
+        return status.hasTransaction() && !status.isNewTransaction() && !status.hasSavepoint();
     }
 
-    /** Returns whether this thread serves a request in which the header is present, or absent. */
-    private static boolean isInRequestWhere(String header, boolean present) {
+    /** A write must not run locally for a caller that has a transaction, because it would survive that one's abort. */
+    private static boolean mayRunLocally(BranchMethod method) {
+        return method.annotation().outside() == BranchOutside.LOCAL
+                && (method.readOnly() || !hasCallerWithheldItsTransaction());
+    }
+
+    /** Returns whether this thread serves a request whose caller says that it has a transaction but has not sent it. */
+    private static boolean hasCallerWithheldItsTransaction() {
         return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
-                && (current.getRequest().getHeader(header) != null) == present;
+                && current.getRequest().getHeader(Headers.UNPROPAGATED) != null;
+    }
+
+    private static boolean isInRequestWithoutTransactionHeader() {
+        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                && current.getRequest().getHeader(Headers.TRANSACTION) == null;
     }
 
     private static String explainMissingTransaction() {
-        if (isInRequestWhere(Headers.UNPROPAGATED, /* present= */ true)) {
+        if (hasCallerWithheldItsTransaction()) {
             return "its caller has not sent its own. If the caller sets assent.propagation.hosts, list this host there, or its"
                     + " service name behind a load balancer. Also keep the SDK's interceptor in a RestTemplate, and make"
                     + " the call before the transaction ends. For independent work, use outside = LOCAL"
                     + " and make the call within TransactionContext.suspend().";
         }
-        if (isInRequestWhere(Headers.TRANSACTION, /* present= */ false)) {
+        if (isInRequestWithoutTransactionHeader()) {
             return "the request has no Assent-Transaction header. If the caller is in a @DistributedTransactional method, then its"
                     + " HTTP client does not come from Spring Boot's builder, it calls from another thread (@Async or an executor"
                     + " without context propagation), that method was called from its own class, or a gateway removes the"
@@ -172,24 +188,21 @@ public final class BranchInterceptor implements MethodInterceptor {
             throws Throwable {
         TransactionContext context = Objects.requireNonNull(TransactionContext.current());
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
-        boolean retried = method.retried() && !context.isInitiated();
+        boolean retryable = method.retryable() && !context.isInitiated();
         Optional<FailedAttempt> previous = participant.retries().takeRetriedBy(context, invocation);
         Isolation isolation = method.callerLock().isolation(method.isolation());
         UnitOfWork unit = units.begin(participant, context, method.manager(), method.readOnly(), isolation);
-        unit.markAdvised();
+        unit.markOfBranchMethod();
         if (method.readOnly()) {
             unit.access().declareReadOnly();
         }
-        boolean alive;
+        boolean canCommit;
         Object result;
         try {
-            if (!method.readOnly()
-                    && method.isolation() == Isolation.DEFAULT
-                    && !context.isInitiated()
-                    && method.callerLock().isHeld()) {
+            if (mayRelyOnCallerLock(method, context)) {
                 unit.access().onReadModifyWrite(method.callerLock()::raiseIsolation);
             }
-            if (retried) {
+            if (retryable) {
                 previous.ifPresent(unit::prepareRetry);
                 unit.attempt().begin();
             }
@@ -199,9 +212,10 @@ public final class BranchInterceptor implements MethodInterceptor {
             });
         } catch (Throwable failure) {
             unit.failed(failure);
-            if (retried && unit.undoForRetry()) {
+            if (retryable && unit.undoForRetry()) {
                 participant.retries().add(participant.memberIn(context), invocation, failure);
-            } else if (unit.isLocallyCommitted() && !method.commitsByDefault(failure)) {
+            } else if (unit.isLocallyCommitted() && !method.commitsOnlyByDefault(failure)) {
+                // A rule such as noRollbackFor has asked to keep the work, so an error response must not undo it.
                 ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keep);
             }
             throw failure;
@@ -209,18 +223,30 @@ public final class BranchInterceptor implements MethodInterceptor {
             try {
                 unit.resources().releaseConnection();
             } finally {
-                alive = units.end(unit);
+                canCommit = units.end(unit);
             }
         }
         // A method that has set rollback-only returns normally, as it does in Spring. The transaction aborts.
-        if (!alive && unit.isLocallyCommitted()) {
-            throw Rejections.transactionOver(
-                    unit.branch().transaction(),
-                    "The branch was rolled back while the method was running"
-                            + context.rollbackOnlyReason()
-                                    .map(why -> " (" + why.message() + ")")
-                                    .orElse(""));
+        if (!canCommit && unit.isLocallyCommitted()) {
+            throw rolledBackMeanwhile(unit, context);
         }
         return result;
+    }
+
+    /** Returns whether the method could lose an update because its caller's lock is released before the commit. */
+    private static boolean mayRelyOnCallerLock(BranchMethod method, TransactionContext context) {
+        return !method.readOnly()
+                && method.isolation() == Isolation.DEFAULT
+                && !context.isInitiated()
+                && method.callerLock().isHeld();
+    }
+
+    private static BranchRefusedException rolledBackMeanwhile(UnitOfWork unit, TransactionContext context) {
+        return Rejections.transactionOver(
+                unit.branch().transaction(),
+                "The branch was rolled back while the method was running"
+                        + context.rollbackOnlyReason()
+                                .map(why -> " (" + why.message() + ")")
+                                .orElse(""));
     }
 }

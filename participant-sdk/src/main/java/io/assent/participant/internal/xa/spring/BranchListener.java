@@ -5,13 +5,9 @@ import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.context.ThreadTransaction;
-import io.assent.participant.internal.jdbc.EnclosingMethod;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.Destination.Hook;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +25,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Listens to the Spring transactions of one transaction manager. It executes their {@link Destination}, and follows each
- * unit of work to its end. A unit's after-commit callbacks are deferred until the outcome is known.
+ * Listens to the Spring transactions of one transaction manager. When one begins, it asks {@link Destination} where the
+ * work goes, and then begins a unit of work, rejects the transaction or leaves it alone. It follows each unit to its
+ * end, and defers the unit's after-commit callbacks until the outcome is known.
  *
  * <p>Spring does not give listeners a transaction's propagation and isolation level. The subclass {@link
  * ProgrammaticTransactions} obtains them by intercepting the manager, and overrides {@link #beforeBegin}. The version
@@ -42,10 +39,7 @@ public class BranchListener implements TransactionExecutionListener {
     final PlatformTransactionManager manager;
     final UnitOfWorkTracker units;
 
-    /** Overloaded methods share a qualified name, and only some of them may have {@code @Transactional}. */
-    private record Initiator(String name, boolean transactional) {}
-
-    private final Map<Initiator, EnclosingMethod> initiators = new ConcurrentHashMap<>();
+    private final InitiatingMethods initiatingMethods;
     private final AtomicBoolean listenersChecked = new AtomicBoolean();
 
     /**
@@ -57,6 +51,7 @@ public class BranchListener implements TransactionExecutionListener {
         this.name = name;
         this.manager = manager;
         this.units = units;
+        this.initiatingMethods = new InitiatingMethods(units);
     }
 
     @Override
@@ -80,12 +75,13 @@ public class BranchListener implements TransactionExecutionListener {
     /**
      * Executes the destination of a new transaction.
      *
-     * @param transaction null if this listener has not seen it begin, and so could not follow a unit to its end
+     * @param transaction null if Spring has not announced it to this listener. No unit then starts, because the
+     *     listener could not follow it to its end
      */
     final void execute(
             Destination destination, @Nullable TransactionExecution transaction, TransactionDefinition definition) {
         switch (destination) {
-            case JOIN_UNIT -> startUnit(transaction, () -> units.current().orElseThrow());
+            case JOIN_UNIT -> startUnit(transaction, () -> units.innermost().orElseThrow());
             case BEGIN_UNIT -> startUnit(transaction, () -> beginUnit(definition));
             case READ_FROM_POOL -> participant().rejectIfHeldElsewhere(context());
             case REJECT_FOREIGN_MANAGER ->
@@ -98,7 +94,7 @@ public class BranchListener implements TransactionExecutionListener {
                         + "\" is final or a proxy, so the SDK cannot determine whether its transaction is meant to join the"
                         + " enclosing branch of another database. Annotate the method with @Branch(\"" + name + "\").");
             case REJECT_UNOBSERVABLE_WRITES -> throw UnjoinedTransaction.unobservable(name);
-            default -> {} // The thread's position already leads the work to its destination.
+            default -> {} // The data source chooses the right connection from the thread's WorkPosition.
         }
     }
 
@@ -117,17 +113,20 @@ public class BranchListener implements TransactionExecutionListener {
     private UnitOfWork beginUnit(TransactionDefinition definition) {
         Isolation isolation = SpringTransactions.isolationOf(definition);
         // A unit inside another does not inherit the level that the enclosing method requested for its own database.
-        if (isolation == Isolation.DEFAULT && units.current().isEmpty()) {
+        if (isolation == Isolation.DEFAULT && units.innermost().isEmpty()) {
             isolation = units.scope().orElseThrow().requestedIsolation();
         }
-        // An initiating method may only call other services, and then needs no branch.
-        boolean lazy = context().isInitiated()
+        return mayNeedNoBranch(definition, isolation)
+                ? units.beginLazily(participant(), context(), manager)
+                : units.begin(participant(), context(), manager, definition.isReadOnly(), isolation);
+    }
+
+    /** Returns whether this is the transaction of an initiating method, which may do nothing but call other services. */
+    private boolean mayNeedNoBranch(TransactionDefinition definition, Isolation isolation) {
+        return context().isInitiated()
                 && participant().workIn(context()).isEmpty()
                 && isolation == Isolation.DEFAULT
                 && SpringTransactions.isOfInitiatingMethod(definition.getName());
-        return lazy
-                ? units.beginLazily(participant(), context(), manager)
-                : units.begin(participant(), context(), manager, definition.isReadOnly(), isolation);
     }
 
     private XaParticipant participant() {
@@ -143,9 +142,7 @@ public class BranchListener implements TransactionExecutionListener {
         if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
             ThreadTransaction.afterBegin(transaction);
             units.scope().ifPresent(scope -> scope.addTransaction(manager, status));
-            if (!transaction.isReadOnly()
-                    && units.position().isOutsideUnits()
-                    && !KnownCaller.BEAN_CREATION.isOnStack()) {
+            if (couldWriteOutsideBranch(transaction)) {
                 TransactionSynchronizationManager.registerSynchronization(
                         new UnjoinedTransaction(name, manager, transaction));
             }
@@ -155,44 +152,32 @@ public class BranchListener implements TransactionExecutionListener {
             return;
         }
         if (failure == null) {
-            unit.recordBoundResource();
-            Scope enclosing = unit.isAdvised() ? () -> {} : enclose(unit, transaction);
-            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit, enclosing));
-            if (!unit.isAdvised()) {
-                fetchConnection(unit);
-            }
-        } else if (!unit.isAdvised()) {
+            follow(unit, transaction);
+        } else if (!unit.isOfBranchMethod()) {
             units.end(unit);
         }
     }
 
-    /** Lets the transactions that join an initiating method's own keep their isolation level and timeout. */
-    private Scope enclose(UnitOfWork unit, TransactionExecution transaction) {
-        Optional<String> initiator = SpringTransactions.initiatingMethod();
-        if (initiator.filter(transaction.getTransactionName()::equals).isPresent()) {
-            return describe(initiator.get(), true).enter(manager, unit.resources()::connection)::close;
-        }
-        initiator.ifPresent(method -> warnIfWidened(method, unit, transaction));
-        return () -> {};
+    /** The work of a bean that is being created does not count, because it belongs to the application's startup. */
+    private boolean couldWriteOutsideBranch(TransactionExecution transaction) {
+        return !transaction.isReadOnly() && units.position().isOutsideUnits() && !KnownCaller.BEAN_CREATION.isOnStack();
     }
 
-    /** An additional database can only be used through an inner transaction, and the SDK's own units have no name. */
-    private void warnIfWidened(String initiator, UnitOfWork unit, TransactionExecution inner) {
-        if (!inner.getTransactionName().isEmpty()
-                && !inner.isReadOnly()
-                && units.participants().isMain(unit.owner())) {
-            describe(initiator, false).reportDeferred(inner.getTransactionName());
+    /** Follows a unit whose Spring transaction has begun. {@link BranchInterceptor} does the rest for its own units. */
+    private void follow(UnitOfWork unit, TransactionExecution transaction) {
+        unit.recordBoundResource();
+        if (unit.isOfBranchMethod()) {
+            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit, () -> {}));
+        } else {
+            Scope enclosing = initiatingMethods.enclose(manager, unit, transaction);
+            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit, enclosing));
+            fetchConnection(unit);
         }
-    }
-
-    private EnclosingMethod describe(String initiator, boolean transactional) {
-        return initiators.computeIfAbsent(
-                new Initiator(initiator, transactional),
-                key -> new EnclosingMethod(initiator, transactional, /* declaresIsolation= */ false));
     }
 
     /**
-     * Makes a lazy proxy fetch its connection now, so that the unit's first one is the manager's.
+     * Makes a {@code LazyConnectionDataSourceProxy} fetch its connection now, so that the first connection that the unit
+     * hands out is the manager's.
      *
      * <p>This method must not throw. Spring does not clean up after a failed {@code afterBegin}, so the transaction would
      * stay bound to the thread, and later requests would join it and never commit. The proxy tries again at the first
@@ -214,7 +199,7 @@ public class BranchListener implements TransactionExecutionListener {
         if (unit == null || transaction.isNested()) {
             return;
         }
-        checkOtherListeners();
+        warnOnceAboutOtherListeners();
         Runnable defer = () -> {
             deferCallbacks(unit);
             unit.prepareCallbacks(units.contextCarrier());
@@ -223,7 +208,7 @@ public class BranchListener implements TransactionExecutionListener {
         unit.access().expectCommit(defer); // An entity listener can register callbacks during the last flush.
     }
 
-    private void checkOtherListeners() {
+    private void warnOnceAboutOtherListeners() {
         if (!listenersChecked.getAndSet(true) && manager instanceof ConfigurableTransactionManager observed) {
             observed.getTransactionExecutionListeners().stream()
                     .filter(listener -> !(listener instanceof BranchListener))
@@ -236,7 +221,10 @@ public class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /** An initiating method that has marked its own local transaction rollback-only expects the abort. */
+    /**
+     * Passes on the rollback-only mark of an initiating method's own Spring transaction as a deliberate one. The method
+     * then returns normally after the abort, as it would in Spring.
+     */
     @Override
     public void beforeRollback(TransactionExecution transaction) {
         beforeEnd(transaction);
@@ -249,7 +237,7 @@ public class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /** Lets the callbacks of an ordinary local transaction begin a distributed transaction or a saga. */
+    /** Reports the end of an ordinary local transaction, so that its callbacks can begin a distributed one or a saga. */
     private void beforeEnd(TransactionExecution transaction) {
         if (units.position() == WorkPosition.NO_TRANSACTION) {
             ThreadTransaction.beforeEnd(transaction);
@@ -272,7 +260,7 @@ public class BranchListener implements TransactionExecutionListener {
     }
 
     private @Nullable UnitOfWork unitOf(TransactionExecution transaction) {
-        return units.current().filter(unit -> unit.runsAs(transaction)).orElse(null);
+        return units.innermost().filter(unit -> unit.runsAs(transaction)).orElse(null);
     }
 
     /** Tracks the life cycle of the unit's own Spring transaction. */
@@ -288,22 +276,23 @@ public class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void suspend() {
-            unit.setSuspended(true);
+            unit.suspend();
         }
 
         @Override
         public void resume() {
-            units.current()
+            // A unit of another database may have run meanwhile. It must end before this one continues.
+            units.innermost()
                     .filter(inner -> inner != unit && inner.isCompleted())
                     .ifPresent(inner -> inner.resources().releaseConnection());
             units.endCompletedUnit();
-            unit.setSuspended(false);
+            unit.resume();
         }
 
         @Override
         public void beforeCommit(boolean readOnly) {
             unit.rejectForeignResources();
-            if (!unit.isAdvised()) {
+            if (!unit.isOfBranchMethod()) {
                 unit.requireBranchConnection();
             }
         }
@@ -317,7 +306,7 @@ public class BranchListener implements TransactionExecutionListener {
         public void afterCompletion(int status) {
             enclosing.close();
             unit.complete(status == STATUS_COMMITTED);
-            if (!unit.isAdvised()) {
+            if (!unit.isOfBranchMethod()) {
                 // Wrappers may still run statements while the connection is closed.
                 unit.access().whenReleased(units::endCompletedUnit);
             }

@@ -31,18 +31,18 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.util.ClassUtils;
 
 /**
- * The transaction attributes of a {@code @Branch} method, including those from {@code @Transactional} on the method or
- * its class.
+ * A {@code @Branch} method as {@link BranchInterceptor} sees it. It has the method's transaction attributes, including
+ * those from {@code @Transactional} on the method or its class, and invokes the method in a Spring transaction.
  *
  * @param name the class and method, for messages
  * @param annotation the annotation of the method or of its class
  * @param readOnly whether the method only reads
  * @param isolation the isolation level that the method needs
- * @param retried whether the method has a retry annotation
+ * @param retryable whether the method has a retry annotation
  * @param callerLock the protection of a method that is called under a lock
  * @param independentWrites the warning for a method that writes only outside its branch
  * @param manager the transaction manager
- * @param transaction runs the method in a Spring transaction of a branch, which sets the isolation level
+ * @param transaction runs the method in a branch. It sets no isolation level, because the branch does that
  * @param localTransaction runs the method outside a distributed transaction
  * @param definition the attributes of that local transaction
  * @param enclosing applies the attributes of the transactions that join the method's
@@ -53,7 +53,7 @@ record BranchMethod(
         Branch annotation,
         boolean readOnly,
         Isolation isolation,
-        boolean retried,
+        boolean retryable,
         CallerLock callerLock,
         IndependentWriteWarning independentWrites,
         PlatformTransactionManager manager,
@@ -75,40 +75,42 @@ record BranchMethod(
         Class<?> type = SpringTransactions.targetClass(invocation);
         Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
         String name = type.getSimpleName() + "." + method.getName();
-        boolean onMethod =
+        boolean branchIsOnMethod =
                 AnnotationPointcuts.onMethod(invocation, Branch.class).isPresent();
         Branch branch = AnnotationPointcuts.require(invocation, Branch.class);
-        TransactionDefinition own = spring.declared(invocation);
-        TransactionDefinition declared = Objects.requireNonNullElseGet(own, DefaultTransactionAttribute::new);
-        if (onMethod) {
+        TransactionDefinition declaredOrNull = spring.declared(invocation);
+        TransactionDefinition declared = Objects.requireNonNullElseGet(declaredOrNull, DefaultTransactionAttribute::new);
+        if (branchIsOnMethod) {
             rejectIndependent(name, declared);
         }
         Isolation isolation =
                 branch.isolation() != Isolation.DEFAULT ? branch.isolation() : SpringTransactions.isolationOf(declared);
-        DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
         String qualifiedName = ClassUtils.getQualifiedMethodName(method, type);
-        definition.setName(qualifiedName);
-        // As in Spring, a declaration on the method replaces one on its class.
-        definition.setReadOnly(
-                isTransactional(method) ? declared.isReadOnly() || (onMethod && branch.readOnly()) : branch.readOnly());
-        definition.setTimeout(declared.getTimeout());
-        DefaultTransactionDefinition local = new DefaultTransactionDefinition(definition);
+        // As in Spring, an annotation on the method replaces one on its class.
+        boolean readOnly = isTransactional(method)
+                ? declared.isReadOnly() || (branchIsOnMethod && branch.readOnly())
+                : branch.readOnly();
+        DefaultTransactionDefinition inBranch = new DefaultTransactionDefinition();
+        inBranch.setName(qualifiedName);
+        inBranch.setReadOnly(readOnly);
+        inBranch.setTimeout(declared.getTimeout());
+        DefaultTransactionDefinition local = new DefaultTransactionDefinition(inBranch);
         local.setIsolationLevel(isolation.value());
         Predicate<Throwable> rollbackOn = spring.rollbackOn(invocation, branch.rollbackFor(), branch.noRollbackFor());
         PlatformTransactionManager manager = spring.manager(branch.transactionManager(), invocation);
         return new BranchMethod(
                 name,
                 branch,
-                definition.isReadOnly(),
+                readOnly,
                 isolation,
-                isRetried(method) || isRetried(type),
+                hasRetryAnnotation(method) || hasRetryAnnotation(type),
                 new CallerLock(name),
                 new IndependentWriteWarning(name),
                 manager,
-                spring.invoker(manager, definition, rollbackOn),
+                spring.invoker(manager, inBranch, rollbackOn),
                 spring.invoker(manager, local, rollbackOn),
                 local,
-                new EnclosingMethod(qualifiedName, EnclosingTransaction.begins(own), isolation != Isolation.DEFAULT),
+                new EnclosingMethod(qualifiedName, EnclosingTransaction.begins(declaredOrNull), isolation != Isolation.DEFAULT),
                 orm);
     }
 
@@ -127,14 +129,17 @@ record BranchMethod(
         return annotations.isPresent(Transactional.class) || annotations.isPresent("jakarta.transaction.Transactional");
     }
 
-    private static boolean isRetried(AnnotatedElement element) {
+    private static boolean hasRetryAnnotation(AnnotatedElement element) {
         MergedAnnotations annotations =
                 MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         return RETRY_ANNOTATIONS.stream().anyMatch(annotations::isPresent);
     }
 
-    /** Returns whether the exception is a checked one that {@code noRollbackFor} does not list. */
-    boolean commitsByDefault(Throwable failure) {
+    /**
+     * Returns whether Spring would commit after this exception merely because it is checked, and not because {@code
+     * noRollbackFor} lists it.
+     */
+    boolean commitsOnlyByDefault(Throwable failure) {
         return !(failure instanceof RuntimeException || failure instanceof Error)
                 && Stream.of(annotation.noRollbackFor()).noneMatch(type -> type.isInstance(failure));
     }
@@ -159,7 +164,10 @@ record BranchMethod(
         return transaction.invoke(invocation, () -> join(invocation));
     }
 
-    /** Invokes the method in an ordinary local transaction. With {@code @Transactional}, only Spring's rules apply. */
+    /**
+     * Invokes the method in an ordinary local transaction. If it has no {@code @Transactional}, the methods that it
+     * calls would have begun transactions of their own, so they keep their isolation level and timeout.
+     */
     @Nullable
     Object invokeLocally(MethodInvocation invocation) throws Throwable {
         return localTransaction.invoke(invocation, () -> {
@@ -170,6 +178,7 @@ record BranchMethod(
         });
     }
 
+    /** Proceeds in an {@link EnclosingTransaction}, which applies the attributes of the transactions that join it. */
     private @Nullable Object enclose(MethodInvocation invocation) throws Throwable {
         EnclosingTransaction entered =
                 enclosing.enter(manager, () -> new RequestResources(manager, orm.get()).connection());
@@ -178,7 +187,10 @@ record BranchMethod(
         }
     }
 
-    /** Without a level in the annotation, the method's own {@code @Transactional} joins, or else the methods it calls. */
+    /**
+     * Proceeds in the caller's Spring transaction, and asks that for the isolation level in {@code @Branch}. A level in
+     * {@code @Transactional} needs no such step, because it is applied when that annotation's transaction joins.
+     */
     private @Nullable Object join(MethodInvocation invocation) throws Throwable {
         if (annotation.isolation() != Isolation.DEFAULT) {
             EnclosingTransaction.join(
@@ -195,7 +207,7 @@ record BranchMethod(
         return result;
     }
 
-    /** The method's rollback rules do not apply to the SDK's own checks. */
+    /** Runs a check of the SDK. Its exception causes a rollback, whatever the method's rollback rules say. */
     private static void rollBackIfRejected(Runnable check) {
         try {
             check.run();

@@ -12,8 +12,8 @@ import java.util.Optional;
 public record BranchVisibility(UnitOfWorkTracker units) {
 
     /**
-     * Begins a read outside a unit of work, if the thread's transaction has work in the participant's
-     * branch here.
+     * Lends the branch's connection to a query outside a unit of work. Returns empty unless the thread's transaction has
+     * work in the participant's branch in this instance.
      *
      * @throws io.assent.participant.BranchRefusedException if there is such work and this instance cannot read it
      */
@@ -41,7 +41,7 @@ public record BranchVisibility(UnitOfWorkTracker units) {
         return switch (units.position()) {
             case IN_UNIT -> units.entryInto(context) != EntryPoint.NONE;
             case BETWEEN_UNITS, IN_REQUEST ->
-                units.participants().all().stream().anyMatch(own -> own.hasBranch(context));
+                units.participants().all().stream().anyMatch(each -> each.hasBranch(context));
             case NO_TRANSACTION, SUSPENDED_UNIT, INDEPENDENT, OTHER_THREAD -> false;
         };
     }
@@ -52,11 +52,14 @@ public record BranchVisibility(UnitOfWorkTracker units) {
         return context != null
                 && units.participants()
                         .named(participant)
-                        .filter(own -> units.hasChanges(own, context))
+                        .filter(named -> units.hasChanges(named, context))
                         .isPresent();
     }
 
-    /** Returns whether this thread works independently of a branch that its request's finished units have changed. */
+    /**
+     * Returns whether a query misses the changes of {@code @Branch} methods that have already returned, because the
+     * request runs it with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED}. Without the SDK, they would have committed.
+     */
     public boolean missesFinishedUnits(String participant) {
         return units.position() == WorkPosition.INDEPENDENT
                 && !units.hasSuspendedTransaction()
@@ -64,7 +67,7 @@ public record BranchVisibility(UnitOfWorkTracker units) {
                 && hasChanges(participant);
     }
 
-    /** Returns whether this is another thread of a request that has changed the participant's data in a branch. */
+    /** Returns whether a query misses the changes of a received request, because it runs on another thread. */
     public boolean missesRequestThread(String participant) {
         TransactionContext context = TransactionContext.current();
         return context != null
@@ -78,12 +81,15 @@ public record BranchVisibility(UnitOfWorkTracker units) {
         return units.scope().filter(ThreadScope::mayReadUncommitted).isPresent();
     }
 
-    /** Returns whether this thread's transaction has changed the rows behind a part of a cache, in any database. */
+    /**
+     * Returns whether this thread's transaction has changed the rows behind a part of Hibernate's second-level cache, in
+     * any database.
+     */
     public boolean hasChangedCached(Object part) {
         ThreadScope scope = units.scope().orElse(null);
         return scope != null
                 && (scope.units().stream().anyMatch(unit -> unit.cacheChanges().contains(part))
                         || units.participants().all().stream()
-                                .anyMatch(own -> own.hasChangedCached(scope.context(), part)));
+                                .anyMatch(each -> each.hasChangedCached(scope.context(), part)));
     }
 }

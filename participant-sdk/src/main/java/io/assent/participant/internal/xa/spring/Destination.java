@@ -7,8 +7,9 @@ import java.util.function.Predicate;
 import org.springframework.transaction.TransactionDefinition;
 
 /**
- * Where the work of a Spring transaction goes. The pure function {@link #of} decides that for each {@link Hook}, which
- * only gathers the facts and executes the result. The tests' table {@code destinations.txt} lists the answers.
+ * Where the work of a Spring transaction goes: into a branch as a <em>unit of work</em>, to the application's pool, or
+ * nowhere, because it is rejected. The pure function {@link #of} decides that. Its callers, the {@link Hook}s, only
+ * gather the {@link Fact}s and act on the result. The tests' table {@code destinations.txt} lists the answers.
  *
  * <p>Spring applies the propagation first. Inside a unit of the same manager, {@code REQUIRED}, {@code SUPPORTS},
  * {@code MANDATORY} and {@code NESTED} therefore join that unit without any decision, even if they are read-only. So do
@@ -33,13 +34,21 @@ enum Destination {
     READ_FROM_POOL,
     /** The annotation decides nothing. Its manager's hook decides if Spring begins a transaction. */
     ASK_MANAGER,
+    /** A {@code @Branch} method needs a distributed transaction, and the thread has none. */
     REJECT_NO_DISTRIBUTED_TRANSACTION,
+    /** A {@code @Branch} method is called in a service without a participant ID. */
     REJECT_NO_PARTICIPANT,
+    /** A {@code @Branch} method is called on a thread that may not use the branch. */
     REJECT_OTHER_THREAD,
+    /** A {@code @Branch} method would join a local transaction, which commits outside the branch. */
     REJECT_INSIDE_LOCAL_TRANSACTION,
+    /** Inside a unit, a manager that cannot use a branch would commit changes by itself. */
     REJECT_FOREIGN_MANAGER,
+    /** The manager hides the propagation, which decides whether the work joins a branch or is independent. */
     REJECT_UNKNOWN_PROPAGATION,
+    /** The transaction is outside the branch, and the SDK could not stop it from committing changes. */
     REJECT_UNOBSERVABLE_WRITES,
+    /** The work has {@code NOT_SUPPORTED}, but the SDK would not learn when its independence ends. */
     REJECT_UNOBSERVABLE_END;
 
     /** The point at which the SDK learns of a transaction. */
@@ -74,7 +83,7 @@ enum Destination {
         /** The participant's branch has work in this instance. */
         BRANCH_HAS_WORK,
         /** A unit on this thread holds the connection of the participant's branch. */
-        BRANCH_IS_TAKEN,
+        BRANCH_HAS_UNIT_ON_THREAD,
         /** That unit is the running one, or encloses the running one and still has its connection bound. */
         BRANCH_IS_JOINABLE,
         /** The innermost unit is another participant's, and its connection is still bound to the thread. */
@@ -94,19 +103,36 @@ enum Destination {
     }
 
     static Destination of(Hook hook, WorkPosition position, TransactionDefinition definition, Predicate<Fact> facts) {
+        return switch (hook) {
+            case BRANCH -> ofBranchMethod(position, facts);
+            case ANNOTATION -> ofAnnotation(position, definition, facts);
+            case MANAGER, LISTENER ->
+                definition.getPropagationBehavior() == PROPAGATION_NOT_SUPPORTED
+                        ? ofNotSupported(position, definition.isReadOnly(), facts)
+                        : ofNewTransaction(hook, position, definition, facts);
+        };
+    }
+
+    /** A {@code @Transactional} method, before Spring has seen it. Only independent work is decided this early. */
+    private static Destination ofAnnotation(
+            WorkPosition position, TransactionDefinition definition, Predicate<Fact> facts) {
+        if (definition.getPropagationBehavior() == PROPAGATION_NOT_SUPPORTED) {
+            return BEGIN_INDEPENDENT;
+        }
+        if (definition.getPropagationBehavior() != PROPAGATION_REQUIRES_NEW || !position.isOutsideUnits()) {
+            return ASK_MANAGER;
+        }
+        // For independent work, this hook sets the request's persistence context aside. The entities that a query loads
+        // for a received request need that context for lazy loading.
+        boolean isQueryOfRequest = definition.isReadOnly() && position != WorkPosition.BETWEEN_UNITS;
+        return isQueryOfRequest || facts.test(Fact.OF_INITIATING_METHOD) ? ASK_MANAGER : BEGIN_INDEPENDENT;
+    }
+
+    /** A transaction that a manager is about to begin. */
+    private static Destination ofNewTransaction(
+            Hook hook, WorkPosition position, TransactionDefinition definition, Predicate<Fact> facts) {
         boolean readOnly = definition.isReadOnly();
         boolean requiresNew = definition.getPropagationBehavior() == PROPAGATION_REQUIRES_NEW;
-        if (hook == Hook.BRANCH) {
-            return ofBranchMethod(position, facts);
-        }
-        if (definition.getPropagationBehavior() == PROPAGATION_NOT_SUPPORTED) {
-            return hook == Hook.ANNOTATION ? BEGIN_INDEPENDENT : ofNotSupported(position, readOnly, facts);
-        }
-        if (hook == Hook.ANNOTATION) {
-            // This hook sets the request's persistence context aside. A request's query needs it for lazy loading.
-            boolean decides = readOnly ? position == WorkPosition.BETWEEN_UNITS : position.isOutsideUnits();
-            return requiresNew && decides && !facts.test(Fact.OF_INITIATING_METHOD) ? BEGIN_INDEPENDENT : ASK_MANAGER;
-        }
         return switch (position) {
             case NO_TRANSACTION -> LOCAL;
             case INDEPENDENT -> INDEPENDENT;
@@ -131,8 +157,10 @@ enum Destination {
         if (!facts.test(Fact.THREAD_HAS_ENTERED)) {
             return REJECT_OTHER_THREAD;
         }
-        boolean inOtherBranch = position == WorkPosition.IN_UNIT && !facts.test(Fact.BRANCH_IS_TAKEN);
-        return inOtherBranch || !facts.test(Fact.IN_LOCAL_TRANSACTION) ? BEGIN_UNIT : REJECT_INSIDE_LOCAL_TRANSACTION;
+        if (position == WorkPosition.IN_UNIT && !facts.test(Fact.BRANCH_HAS_UNIT_ON_THREAD)) {
+            return BEGIN_UNIT; // The running unit is that of another database.
+        }
+        return facts.test(Fact.IN_LOCAL_TRANSACTION) ? REJECT_INSIDE_LOCAL_TRANSACTION : BEGIN_UNIT;
     }
 
     /** A new transaction inside a unit, on the same database, on one that is no participant, or in independent work. */
@@ -160,7 +188,7 @@ enum Destination {
         if (requiresNew) {
             return BEGIN_INDEPENDENT;
         }
-        if (facts.test(Fact.BRANCH_IS_TAKEN)) {
+        if (facts.test(Fact.BRANCH_HAS_UNIT_ON_THREAD)) {
             // The unit that holds the connection cannot continue until this transaction has ended.
             return readOnly ? READ_FROM_POOL : REJECT_FOREIGN_MANAGER;
         }
@@ -191,15 +219,20 @@ enum Destination {
         if (position.isSeparate()) {
             return INDEPENDENT;
         }
-        // If a unit is still running, the manager is not its own. Only that of another participant may suspend it.
+        // Spring has left any running unit alone, so that is another manager's. The SDK suspends it only for the
+        // manager of another participant.
         boolean inUnit = position == WorkPosition.IN_UNIT;
-        boolean suspends =
+        boolean isMeantToBeIndependent =
                 !facts.test(Fact.OF_INITIATING_METHOD) && (!inUnit || facts.test(Fact.UNIT_IS_OF_OTHER_PARTICIPANT));
-        if (suspends && facts.test(Fact.END_IS_OBSERVABLE)) {
-            return BEGIN_INDEPENDENT;
-        }
-        if (suspends && !readOnly && (inUnit || position == WorkPosition.BETWEEN_UNITS)) {
-            return REJECT_UNOBSERVABLE_END; // The transactions inside it would otherwise become units.
+        if (isMeantToBeIndependent) {
+            if (facts.test(Fact.END_IS_OBSERVABLE)) {
+                return BEGIN_INDEPENDENT;
+            }
+            // The thread cannot be marked as independent, because nothing would remove the mark.
+            boolean innerTransactionsBecomeUnits = inUnit || position == WorkPosition.BETWEEN_UNITS;
+            if (!readOnly && innerTransactionsBecomeUnits) {
+                return REJECT_UNOBSERVABLE_END;
+            }
         }
         return inUnit ? JOIN_UNIT : READ_OUTSIDE_UNITS;
     }

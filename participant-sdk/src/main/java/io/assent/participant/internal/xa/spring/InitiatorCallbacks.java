@@ -13,6 +13,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 /**
  * Brings the callbacks of an initiator's units back to the initiating thread, where Spring would run them. They can then
  * read that thread's user, and release its locks. If a branch completes late, its own thread runs them instead.
+ *
+ * <p>Each unit gives its branch a {@link Relay} in place of its callbacks. One instance of this class is registered with
+ * the distributed transaction. After the outcome, it waits for the relays and runs the callbacks.
  */
 final class InitiatorCallbacks implements TransactionSynchronization {
 
@@ -22,6 +25,7 @@ final class InitiatorCallbacks implements TransactionSynchronization {
     private final TransactionContext context;
     private final List<Relay> relays = new ArrayList<>();
 
+    /** Receives the status with which a branch has completed, on behalf of the callbacks of one unit. */
     private record Relay(UnitCallbacks callbacks, CompletableFuture<Integer> status)
             implements TransactionSynchronization {
 
@@ -38,11 +42,11 @@ final class InitiatorCallbacks implements TransactionSynchronization {
     /** Returns the callback that the branch runs in place of the given ones. */
     static TransactionSynchronization relay(TransactionContext context, UnitCallbacks callbacks) {
         Relay relay = new Relay(callbacks, new CompletableFuture<>());
-        of(context).relays.add(relay);
+        findOrRegister(context).relays.add(relay);
         return relay;
     }
 
-    private static InitiatorCallbacks of(TransactionContext context) {
+    private static InitiatorCallbacks findOrRegister(TransactionContext context) {
         for (TransactionSynchronization registered : ContextState.of(context).synchronizations()) {
             if (registered instanceof InitiatorCallbacks existing) {
                 return existing;
@@ -67,7 +71,10 @@ final class InitiatorCallbacks implements TransactionSynchronization {
         }
     }
 
-    /** The work of the callbacks must not join a transaction of the initiator's caller, or flush the request's entities. */
+    /**
+     * Runs the callbacks outside all transactions. Their work must not join a transaction of the initiator's caller, or
+     * flush the request's entities.
+     */
     private void run(UnitCallbacks callbacks, int status) {
         TransactionContext.Scope local = ThreadTransaction.suspend()::run;
         TransactionContext.Scope distributed = TransactionContext.suspend();

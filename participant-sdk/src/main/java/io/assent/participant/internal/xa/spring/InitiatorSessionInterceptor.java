@@ -19,25 +19,31 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Runs between {@code @DistributedTransactional} and {@code @Transactional} on one method. That method is a single local
- * transaction, so it can use the request's persistence context, which is set aside for other initiators.
+ * Gives the request's persistence context (Open Session in View) back to a method that has both
+ * {@code @DistributedTransactional} and {@code @Transactional}. The advice runs between the two annotations.
+ *
+ * <p>{@link OwnBranches#enter} sets that context aside for every initiating method, and watches for entities that are
+ * modified but never saved. A method with {@code @Transactional} is a single local transaction, whose commit flushes
+ * them. It can therefore use the context as it does without the SDK, and needs no watching.
  */
 public final class InitiatorSessionInterceptor implements MethodInterceptor {
 
-    private static final Set<Integer> TRANSACTIONAL = Set.of(
+    private static final Set<Integer> BEGINS_TRANSACTION = Set.of(
             TransactionDefinition.PROPAGATION_REQUIRED,
             TransactionDefinition.PROPAGATION_REQUIRES_NEW,
             TransactionDefinition.PROPAGATION_NESTED);
 
     private final UnitOfWorkTracker units;
     private final Supplier<OrmSupport> orm;
+
+    /** The manager of each method's own transaction, or empty if the method begins none. */
     private final MethodCache<Optional<PlatformTransactionManager>> managers;
 
     public InitiatorSessionInterceptor(UnitOfWorkTracker units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
         this.orm = orm;
         this.managers = new MethodCache<>(invocation -> Optional.ofNullable(spring.annotated(invocation))
-                .filter(declared -> TRANSACTIONAL.contains(declared.getPropagationBehavior()))
+                .filter(declared -> BEGINS_TRANSACTION.contains(declared.getPropagationBehavior()))
                 .map(declared -> spring.manager("", invocation)));
     }
 
@@ -52,16 +58,25 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
         }
         Object factory = manager.getResourceFactory();
         Object session = setAside.get(TransactionSynchronizationUtils.unwrapResourceIfNecessary(factory));
-        if (session != null
-                && (TransactionSynchronizationManager.isSynchronizationActive()
-                        || TransactionSynchronizationManager.hasResource(factory)
-                        || !orm.get().releaseConnection(session))) {
-            return invocation.proceed(); // The request's entities are not flushed, and so must stay watched.
-        }
-        orm.get().stopWatching(factory);
         if (session == null) {
+            orm.get().stopWatching(factory);
             return invocation.proceed();
         }
+        if (isThreadOccupied(factory) || !orm.get().releaseConnection(session)) {
+            return invocation.proceed(); // The session stays aside, so its entities must stay watched.
+        }
+        orm.get().stopWatching(factory);
+        return proceedWithSession(invocation, factory, session);
+    }
+
+    /** Returns whether an enclosing method has its own synchronization or session, which must not be replaced. */
+    private static boolean isThreadOccupied(Object factory) {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.hasResource(factory);
+    }
+
+    private @Nullable Object proceedWithSession(MethodInvocation invocation, Object factory, Object session)
+            throws Throwable {
         orm.get().clearUnlessCommitted(Objects.requireNonNull(TransactionContext.current()), session);
         TransactionSynchronizationManager.bindResource(factory, session);
         try {

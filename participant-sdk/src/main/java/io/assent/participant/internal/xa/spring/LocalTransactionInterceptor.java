@@ -33,8 +33,9 @@ import org.springframework.util.function.SingletonSupplier;
  * <ul>
  *   <li>{@code NOT_SUPPORTED} and {@code REQUIRES_NEW} can make the method's {@link Destination} independent work.
  *   <li>An isolation level must be known before the branch is opened.
- *   <li>An {@link EnclosingTransaction} applies the level and the timeout of a method that joins it. The manager's
- *       subclass reports such a method too, but not if it is {@code NESTED}, and not every manager has a subclass.
+ *   <li>An {@link EnclosingTransaction} applies the level and the timeout of a method that joins it. {@link
+ *       ProgrammaticTransactions} reports such a method too, but misses {@code NESTED} and cannot intercept every
+ *       manager.
  * </ul>
  */
 public final class LocalTransactionInterceptor extends StaticMethodMatcherPointcut implements MethodInterceptor {
@@ -87,34 +88,36 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         if (attribute == null) {
             return invocation.proceed();
         }
-        Scope joined = EnclosingTransaction.exists() ? join(attribute, invocation, type) : () -> {};
+        Scope joined = EnclosingTransaction.exists() ? joinEnclosing(attribute, invocation, type) : () -> {};
         try (joined) {
             Scope scope =
-                    TransactionContext.current() == null ? () -> {} : enter(attribute, invocation.getMethod(), type);
+                    TransactionContext.current() == null ? () -> {} : applyToThread(attribute, invocation.getMethod(), type);
             try (scope) {
                 return invocation.proceed();
             }
         }
     }
 
-    private Scope join(TransactionAttribute attribute, MethodInvocation invocation, Class<?> type) {
+    /** Tells the enclosing transaction that the method joins it, until the scope is closed. */
+    private Scope joinEnclosing(TransactionAttribute attribute, MethodInvocation invocation, Class<?> type) {
         if (!EnclosingTransaction.joins(attribute)) {
             return () -> {};
         }
-        PlatformTransactionManager own;
+        PlatformTransactionManager ofMethod;
         try {
-            own = spring.manager("", invocation);
+            ofMethod = spring.manager("", invocation);
         } catch (NoSuchBeanDefinitionException e) {
             return () -> {}; // The method has a reactive manager, or Spring reports the error.
         }
         DefaultTransactionDefinition named = new DefaultTransactionDefinition(attribute);
         named.setName(ClassUtils.getQualifiedMethodName(invocation.getMethod(), type));
         AtomicBoolean ended = new AtomicBoolean();
-        EnclosingTransaction.join(own, named, ended::get);
+        EnclosingTransaction.join(ofMethod, named, ended::get);
         return () -> ended.set(true);
     }
 
-    private Scope enter(TransactionAttribute attribute, Method method, Class<?> type) {
+    /** Marks the thread's work as independent, or else requests the isolation level, until the scope is closed. */
+    private Scope applyToThread(TransactionAttribute attribute, Method method, Class<?> type) {
         Predicate<Fact> facts =
                 fact -> fact == Fact.OF_INITIATING_METHOD && AnnotationPointcuts.isDistributed(method, type);
         if (Destination.of(Hook.ANNOTATION, units.position(), attribute, facts) == Destination.ASK_MANAGER) {

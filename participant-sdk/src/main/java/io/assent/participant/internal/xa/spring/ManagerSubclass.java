@@ -31,6 +31,8 @@ final class ManagerSubclass {
     static final String CLEAN_UP = "doCleanupAfterCompletion";
 
     private static final Set<String> INTERCEPTED = Set.of(BEGIN, SYNCHRONIZE, CLEAN_UP);
+
+    /** Selects one of the two callbacks by its index: none for most methods, and the interceptor for those above. */
     private static final CallbackFilter FILTER = method -> isIntercepted(method) ? 1 : 0;
 
     private ManagerSubclass() {}

@@ -20,11 +20,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * The {@link LocalBranches} of a service that is a participant.
+ * The {@link LocalBranches} of a service that is a participant. Through it, the servlet filter and the initiator let a
+ * thread work in the service's branches, and prepare or roll them back. The service has one participant for each of its
+ * databases, and each call here applies to all of them.
  *
  * @param manager provides the transaction manager whose request-scoped resources are suspended
- * @param admission implements {@link #admitInitiator}
- * @param parallelPrepare whether the leader may prepare the initiator's branches together with the others
+ * @param admission limits the number of request threads that initiate transactions, for {@link #admitInitiator}
+ * @param parallelPrepare whether the leading coordinator may prepare the initiator's branches together with those of the
+ *     called services, instead of the initiator preparing them first
  */
 public record OwnBranches(
         UnitOfWorkTracker units,
@@ -44,6 +47,7 @@ public record OwnBranches(
         if (!holdsBranch) {
             all.forEach(participant -> participant.rejectIfHeldElsewhere(context));
         }
+        // An instance that is shutting down still serves the calls of a transaction whose branch it holds.
         boolean serving = true;
         for (XaParticipant participant : all) {
             serving &= participant.drain().accept(context);
@@ -72,14 +76,18 @@ public record OwnBranches(
     }
 
     /**
-     * Enters the method's scope, watches its entities, and sets the request's persistence context aside. The result checks
-     * the entities, leaves the scope, and only then restores that context, because the scope rolls back any transaction
-     * that was left open in its place.
+     * Prepares the thread for an initiating method. Closing the result does the following, in this order:
+     *
+     * <ol>
+     *   <li>It checks that no entity was modified and never saved, if this is the outermost such method.
+     *   <li>It leaves the method's scope, which rolls back any Spring transaction that was left open.
+     *   <li>It restores the request's persistence context. An open transaction would still have occupied its place.
+     * </ol>
      */
     @Override
     public Scope enter(TransactionContext context) {
         boolean outermost =
-                units.entryInto(context) != EntryPoint.METHOD && units.current().isEmpty();
+                units.entryInto(context) != EntryPoint.METHOD && units.innermost().isEmpty();
         RequestResources request = new RequestResources(manager.get(), orm);
         Scope entered = units.enterMethod(context)::close;
         try {
@@ -93,10 +101,13 @@ public record OwnBranches(
         }
     }
 
-    /** The before-commit callbacks enter again after the method, which has then already checked the request's entities. */
+    /**
+     * Watches for entities that are modified and never saved. The initiator enters a second time to run the
+     * before-commit callbacks. The request's entities are then left out, because they were checked after the method.
+     */
     private TransactionContext.Scope watchEntities(TransactionContext context, RequestResources request) {
         boolean forCallbacks = !ContextState.of(context).synchronizations().isEmpty();
-        return orm.watchEntities(context, forCallbacks ? null : request.find());
+        return orm.watchEntities(context, forCallbacks ? null : request.idle());
     }
 
     private static Scope closingInOrder(TransactionContext.Scope first, TransactionContext.Scope second) {
@@ -110,14 +121,14 @@ public record OwnBranches(
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
         Function<OwnMember, Optional<BranchMember>> forCommit =
-                parallelPrepare && needsVotes(context) ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
+                parallelPrepare && leaderMustSendPrepare(context) ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
         return Interrupts.postponed(() -> units.participants().all().stream()
                 .flatMap(participant -> forCommit.apply(participant.memberIn(context)).stream())
                 .toList());
     }
 
-    /** Returns whether the leader must send PREPARE to a called service. Otherwise a local prepare is the shorter way. */
-    private static boolean needsVotes(TransactionContext context) {
+    /** Returns whether a called service has yet to vote. If none has to, preparing here saves a round of messages. */
+    private static boolean leaderMustSendPrepare(TransactionContext context) {
         return ContextState.of(context).commitMembers().stream().anyMatch(member -> member.vote() == null);
     }
 

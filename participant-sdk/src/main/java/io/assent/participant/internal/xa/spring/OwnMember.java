@@ -16,9 +16,12 @@ import io.assent.protocol.participant.Work;
 import java.util.Optional;
 
 /**
- * One participant's branch as a member of the transaction, from the viewpoint of one context. It records the branch and
- * its vote for the call's response or the commit request (rule L8). The state is in the context, so an instance need not
- * be kept.
+ * Keeps the entry that one of this service's branches has in the transaction's list of <em>members</em>, as seen by one
+ * request or initiating method. A called service sends the entry in its response, and an initiator in its commit request.
+ *
+ * <p>The entry has the branch's vote, if it has been cast, and a count of calls. If the initiator's count differs from
+ * the branch's, a response was lost, and the branch votes NO (rule L8). The entry is stored in the context, so an
+ * instance need not be kept.
  */
 record OwnMember(
         TransactionContext context,
@@ -65,14 +68,17 @@ record OwnMember(
         recordUse(branch, work);
     }
 
-    /** Records that a response may depend on the branch's changes, so that the branch must enlist (rule L9). */
+    /**
+     * Records that the response may depend on the branch's changes. The branch is then enlisted at the coordinators
+     * before the response is sent, so that a lost response cannot hide it from the commit (rule L9).
+     */
     void recordUse(LiveBranch branch, Work work) {
         state().incoming().used(identity.member(work, 1, null).member(), branch.mayHaveChanges());
     }
 
     /**
-     * Spares the branch its enlistment for a unit that has only read, so that the caller can give the request up. SQL
-     * does not reveal every write, so the request must also be declared as a query.
+     * Records that a unit has only read, so that it does not cause an enlistment. The caller can then commit without the
+     * response. SQL does not reveal every write, so this applies only to a request with a safe method, such as GET.
      */
     void recordOnlyRead(LiveBranch branch) {
         if (state().incoming().isQuery()) {
@@ -112,7 +118,11 @@ record OwnMember(
         return context.idIfBegun().flatMap(branches::abortReason);
     }
 
-    /** Prepares the branch of a called service, and adds its early vote to the response. */
+    /**
+     * Prepares the branch of a called service, and adds its early vote to the response. It gives no vote unless this
+     * service's own coordinators are known to have begun the transaction. Otherwise the headers of an unknown sender
+     * could make a prepared branch hold its locks forever.
+     */
     void prepareBeforeResponse() {
         BranchMember member = recorded().orElse(null);
         if (member != null && member.member().vote() == null) {
@@ -130,7 +140,7 @@ record OwnMember(
         if (transaction == null || member == null) {
             return Optional.empty();
         }
-        Optional<Vote> vote = incarnations.register(transaction) ? prepare(transaction, member) : Optional.empty();
+        Optional<Vote> vote = ensureRecoverable(transaction) ? prepare(transaction, member) : Optional.empty();
         return Optional.of(member.withVote(vote.orElse(Vote.NO)));
     }
 
@@ -138,7 +148,15 @@ record OwnMember(
     Optional<BranchMember> leaveToLeader() {
         return context.idIfBegun()
                 .flatMap(transaction -> recorded()
-                        .map(member -> incarnations.register(transaction) ? member : member.withVote(Vote.NO)));
+                        .map(member -> ensureRecoverable(transaction) ? member : member.withVote(Vote.NO)));
+    }
+
+    /**
+     * Stores which group of coordinators began the transaction, and returns whether that has succeeded. Otherwise the
+     * branch must vote NO, because recovery would not find it after a crash.
+     */
+    private boolean ensureRecoverable(TransactionId transaction) {
+        return incarnations.register(transaction);
     }
 
     private Optional<Vote> prepare(TransactionId transaction, BranchMember member) {

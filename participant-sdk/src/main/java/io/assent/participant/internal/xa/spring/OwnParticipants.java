@@ -33,9 +33,9 @@ public record OwnParticipants(List<XaParticipant> all) {
     }
 
     Optional<XaParticipant> named(String participant) {
-        for (XaParticipant own : all) {
-            if (own.id().equals(participant)) {
-                return Optional.of(own);
+        for (XaParticipant each : all) {
+            if (each.id().equals(participant)) {
+                return Optional.of(each);
             }
         }
         return Optional.empty();
@@ -44,7 +44,7 @@ public record OwnParticipants(List<XaParticipant> all) {
     /** Returns the participants' resources that are in a local transaction on this thread. */
     List<Object> resourcesInTransactions() {
         return all.stream()
-                .flatMap(own -> own.manager().map(own::requestResources).map(RequestResources::bound).stream())
+                .flatMap(each -> each.manager().map(each::requestResources).map(RequestResources::bound).stream())
                 .filter(RequestResources::isInTransaction)
                 .toList();
     }

@@ -15,9 +15,11 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
- * Holds the failed attempt of each request that may still retry it. The attempt's work has been undone, so the branch
- * must roll back unless the next unit of the request is the retry. An entry is removed before the response is sent. This
- * class is thread-safe.
+ * Remembers, for each request, a {@code @Branch} method that has failed and that a retry annotation may call again.
+ *
+ * <p>The work of the failed attempt has been undone, and the branch stays open for the retry. If the application catches
+ * the exception instead, the transaction would commit without that work. The branch therefore rolls back unless the
+ * request's next unit is the retry. An entry is removed before the response is sent. This class is thread-safe.
  */
 final class PendingRetries {
 

@@ -27,9 +27,16 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Intercepts a transaction manager, in order to see the definition of each transaction however it was declared, and
- * executes its {@link Destination}. It also reports the transactions that join an {@link EnclosingTransaction}, which
- * Spring's listeners do not see.
+ * The {@link BranchListener} for a transaction manager that {@link ManagerSubclass} can intercept, which is the usual
+ * case. It sees the definition of each transaction, whether that comes from an annotation, a {@code TransactionTemplate}
+ * or a direct call. It steps in at three of the manager's template methods:
+ *
+ * <ul>
+ *   <li>{@code doBegin}, to act on the {@link Destination} of a new transaction
+ *   <li>{@code prepareSynchronization}, to see what Spring's listeners do not: work with {@code NOT_SUPPORTED}, and
+ *       transactions that only join an {@link EnclosingTransaction}
+ *   <li>{@code doCleanupAfterCompletion}, to end the independence of a transaction with {@code REQUIRES_NEW}
+ * </ul>
  */
 public final class ProgrammaticTransactions extends BranchListener implements MethodInterceptor {
 
@@ -63,40 +70,48 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         return copy;
     }
 
-    /** Spring passes the transaction to this method, and then only its definition to {@code doBegin}. */
+    /** Keeps the transaction for {@link #begin}, because Spring passes only its definition to {@code doBegin}. */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        units.scope().ifPresent(scope -> scope.setBeginning(transaction));
+        units.scope().ifPresent(scope -> scope.setAnnounced(transaction));
     }
 
     @Override
     public @Nullable Object intercept(Object target, Method method, Object[] arguments, MethodProxy original)
             throws Throwable {
-        if (units.position() == WorkPosition.NO_TRANSACTION
-                && independent.isEmpty()
-                && !EnclosingTransaction.exists()) {
+        if (isThreadUninvolved()) {
             return original.invokeSuper(target, arguments);
         }
         ThrowingCall call = () -> original.invokeSuper(target, arguments);
         switch (method.getName()) {
             case ManagerSubclass.BEGIN -> begin(arguments[0], (TransactionDefinition) arguments[1], call);
-            case ManagerSubclass.SYNCHRONIZE -> {
-                DefaultTransactionStatus status = (DefaultTransactionStatus) arguments[0];
-                TransactionDefinition definition = (TransactionDefinition) arguments[1];
-                if (EnclosingTransaction.exists() && isJoinByApplication(status, definition)) {
-                    EnclosingTransaction.join(manager, definition, status::isCompleted);
-                }
-                call.run();
-                if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-                    beginWithoutTransaction(status, definition);
-                }
-            }
+            case ManagerSubclass.SYNCHRONIZE ->
+                synchronize((DefaultTransactionStatus) arguments[0], (TransactionDefinition) arguments[1], call);
             default -> cleanUp(arguments[0], call);
         }
-        return null;
+        return null; // All three methods are void.
     }
 
-    /** The {@code @Transactional} that an initiating method needs does not hide the attributes of the methods it calls. */
+    private boolean isThreadUninvolved() {
+        return units.position() == WorkPosition.NO_TRANSACTION && independent.isEmpty() && !EnclosingTransaction.exists();
+    }
+
+    private void synchronize(
+            DefaultTransactionStatus status, TransactionDefinition definition, ThrowingCall prepareSynchronization)
+            throws Throwable {
+        if (EnclosingTransaction.exists() && isJoinByApplication(status, definition)) {
+            EnclosingTransaction.join(manager, definition, status::isCompleted);
+        }
+        prepareSynchronization.run();
+        if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+            beginNotSupported(status, definition);
+        }
+    }
+
+    /**
+     * Returns whether a transaction joins another and has attributes to apply. Only the outermost joining transaction
+     * applies them, so the SDK's own and that of an initiating method do not count: they would hide those inside them.
+     */
     private static boolean isJoinByApplication(DefaultTransactionStatus status, TransactionDefinition definition) {
         return status.hasTransaction()
                 && !status.isNewTransaction()
@@ -106,7 +121,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
 
     private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {
         TransactionExecution announced =
-                units.scope().flatMap(ThreadScope::beginning).orElse(null);
+                units.scope().flatMap(ThreadScope::announced).orElse(null);
         Destination destination = decide(Hook.MANAGER, definition);
         if (destination == Destination.BEGIN_INDEPENDENT) {
             independent.put(transaction, beginIndependentWork());
@@ -123,7 +138,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         }
     }
 
-    private void beginWithoutTransaction(DefaultTransactionStatus status, TransactionDefinition definition) {
+    private void beginNotSupported(DefaultTransactionStatus status, TransactionDefinition definition) {
         Predicate<Fact> facts = new ThreadFacts(units, manager, definition)
                 .or(fact -> fact == Fact.END_IS_OBSERVABLE && status.isNewSynchronization());
         Destination destination = Destination.of(Hook.MANAGER, units.position(), definition, facts);
@@ -159,7 +174,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     /** Rejects an independent transaction that would also commit the entities of Open Session in View. */
     private void rejectSharedChanges() {
         if (units.position() == WorkPosition.INDEPENDENT
-                && units.current().isEmpty()
+                && units.innermost().isEmpty()
                 && requestResources()
                         .filter(RequestResources::hasUnflushedEntities)
                         .isPresent()) {

@@ -1,14 +1,9 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import java.sql.Connection;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -23,6 +18,9 @@ import org.springframework.util.ClassUtils;
  * Finds and suspends the transaction manager's resource that is bound to a request's thread, such as the {@code
  * EntityManager} of Open Session in View. That resource may hold a connection of the application's pool, and work on
  * that connection would commit outside the branch.
+ *
+ * <p>Before a unit of work or independent work begins, the resource must therefore either give its connection back or be
+ * unbound from the thread. An instance has no state of its own.
  */
 record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
 
@@ -34,12 +32,9 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
     private static final List<String> DATA_ACCESS_PACKAGES =
             List.of("org.springframework.jdbc.", "org.springframework.orm.", "org.mybatis.");
 
-    /** Resource holders that only delegate to the branch's connection. */
-    private static final Set<String> ALLOWED_HOLDERS = Set.of("org.mybatis.spring.SqlSessionHolder");
-
-    /** Returns the resource that the manager would find, or null if there is none or a transaction is using it. */
+    /** Returns the {@linkplain #bound bound} resource, or null if there is none or a transaction is using it. */
     @Nullable
-    Object find() {
+    Object idle() {
         Object resource = bound();
         return isInTransaction(resource) && TransactionSynchronizationManager.isActualTransactionActive()
                 ? null
@@ -51,7 +46,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
         return resource instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
     }
 
-    /** Returns the resource that the manager would find, or null if there is none. */
+    /** Returns the connection holder or persistence context that the thread has for the manager, or null. */
     @Nullable
     Object bound() {
         return manager instanceof ResourceTransactionManager resources
@@ -74,18 +69,23 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
      * connection is set aside instead, until the scope is closed.
      */
     TransactionContext.Scope lend() {
-        Object resource = find();
+        Object resource = idle();
         return resource == null || orm.releaseConnection(resource) ? NO_OP : suspend();
     }
 
-    /** Unbinds the resource, and those of an enclosing method without a transaction, until the scope is closed. */
+    /** Takes the resource off the thread until the scope is closed, so that the work in between gets its own. */
     TransactionContext.Scope suspend() {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()
-                || TransactionSynchronizationManager.isActualTransactionActive()) {
-            return unbind();
-        }
-        // A SUPPORTS or NOT_SUPPORTED method keeps its connections and sessions until it returns, and Spring does not
-        // suspend them. The inner work needs its own, because only one of the two may use the branch.
+        boolean inMethodWithoutTransaction = TransactionSynchronizationManager.isSynchronizationActive()
+                && !TransactionSynchronizationManager.isActualTransactionActive();
+        return inMethodWithoutTransaction ? unbindWithSessions() : unbind();
+    }
+
+    /**
+     * Also sets aside the connections and sessions of a {@code SUPPORTS} or {@code NOT_SUPPORTED} method. That keeps them
+     * until it returns, and Spring does not suspend them. The inner work needs its own, because only one of the two may
+     * use the branch. Closing the scope closes the inner sessions and restores the outer ones.
+     */
+    private TransactionContext.Scope unbindWithSessions() {
         List<TransactionSynchronization> outer = removeSessions();
         outer.forEach(TransactionSynchronization::suspend);
         TransactionContext.Scope resource = unbind();
@@ -108,7 +108,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
     }
 
     private TransactionContext.Scope unbind() {
-        Object resource = find();
+        Object resource = idle();
         if (resource == null || !(manager instanceof ResourceTransactionManager resources)) {
             return NO_OP;
         }
@@ -124,7 +124,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     /** Makes a persistence context give its connection back, so that it can change between the pool and the branch. */
     void releaseConnection() {
-        Object resource = find();
+        Object resource = idle();
         if (resource != null) {
             orm.releaseConnection(resource);
         }
@@ -132,30 +132,7 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     /** Returns whether the persistence context has changes that the manager's next transaction would flush. */
     boolean hasUnflushedEntities() {
-        Object resource = find();
+        Object resource = idle();
         return resource != null && orm.isDirty(resource);
-    }
-
-    /**
-     * Rejects any other resource that would commit with the manager's transaction, before the outcome is known.
-     *
-     * @throws WorkOutsideBranchException for the first one found
-     */
-    static void rejectForeign(PlatformTransactionManager manager, Collection<Object> enclosingResources) {
-        Object own = manager instanceof ResourceTransactionManager resources ? resources.getResourceFactory() : null;
-        for (Map.Entry<Object, Object> bound :
-                TransactionSynchronizationManager.getResourceMap().entrySet()) {
-            boolean belongsToBranch = bound.getKey() == own
-                    || bound.getKey() instanceof DataSource
-                    || enclosingResources.contains(bound.getValue());
-            if (isInTransaction(bound.getValue())
-                    && !belongsToBranch
-                    && !ALLOWED_HOLDERS.contains(bound.getValue().getClass().getName())) {
-                throw new WorkOutsideBranchException("Work with " + bound.getKey()
-                        + " would commit before the outcome of the distributed transaction is"
-                        + " known. Move it to a method with @Transactional(propagation = NOT_SUPPORTED), or"
-                        + " run it after the commit.");
-            }
-        }
     }
 }

@@ -25,15 +25,15 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
             case THREAD_HAS_ENTERED -> units.entryInto(context) != EntryPoint.NONE;
             case OF_INITIATING_METHOD -> SpringTransactions.isOfInitiatingMethod(definition.getName());
             case IN_LOCAL_TRANSACTION ->
-                units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive();
+                units.innermost().isPresent() || TransactionSynchronizationManager.isActualTransactionActive();
             case BRANCH_HAS_WORK ->
                 context != null
-                        && participant().flatMap(own -> own.workIn(context)).isPresent();
-            case BRANCH_IS_TAKEN -> participant().flatMap(units::unitOf).isPresent();
+                        && participant().flatMap(each -> each.workIn(context)).isPresent();
+            case BRANCH_HAS_UNIT_ON_THREAD -> participant().flatMap(units::unitOf).isPresent();
             case BRANCH_IS_JOINABLE ->
                 participant().flatMap(units::activeUnitOf).isPresent();
             case UNIT_IS_OF_OTHER_PARTICIPANT ->
-                participant().filter(own -> own != unit().owner()).isPresent()
+                participant().filter(each -> each != unit().owner()).isPresent()
                         && unit().access().isUsedByCurrentTransaction();
             case UNIT_HAS_SAME_MANAGER -> unit().manager() == manager;
             case UNIT_IS_SUSPENDED_BY_PROPAGATION ->
@@ -53,6 +53,6 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
     }
 
     private UnitOfWork unit() {
-        return units.current().orElseThrow();
+        return units.innermost().orElseThrow();
     }
 }

@@ -21,8 +21,9 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The state of one request or {@code @DistributedTransactional} method on the thread that may work in its branches. An
- * instance is confined to that thread.
+ * The state of one request or {@code @DistributedTransactional} method on the thread that may work in its branches: its
+ * units of work, its open Spring transactions and its reads. {@link UnitOfWorkTracker} binds an instance to that thread,
+ * to which it is confined.
  */
 final class ThreadScope {
 
@@ -43,14 +44,17 @@ final class ThreadScope {
     private final TransactionContext context;
     private final EntryPoint entry;
     private final BooleanSupplier responseCommitted;
+
+    /** The open reads, each of which lends a branch's connection to queries outside a unit. */
     private final Map<BranchRead, XaParticipant> reads = new LinkedHashMap<>();
+
     private final Deque<UnitOfWork> units = new ArrayDeque<>(2);
 
-    /** Those that may still be open, innermost first. Their number is limited by the depth of nesting. */
+    /** The Spring transactions that may still be open, innermost first. Their number is limited by the depth of nesting. */
     private final Deque<LocalTransaction> transactions = new ArrayDeque<>(2);
 
     private Isolation isolation = Isolation.DEFAULT;
-    private @Nullable TransactionExecution beginning;
+    private @Nullable TransactionExecution announced;
     private @Nullable Map<Object, Object> resourcesAtEntry;
 
     /** Whether the thread has begun a read. The rows that it has read can outlast the read and the branch. */
@@ -127,12 +131,12 @@ final class ThreadScope {
     }
 
     /** Keeps the transaction that Spring has announced to its listeners, until its definition is known. */
-    void setBeginning(TransactionExecution transaction) {
-        beginning = transaction;
+    void setAnnounced(TransactionExecution transaction) {
+        announced = transaction;
     }
 
-    Optional<TransactionExecution> beginning() {
-        return Optional.ofNullable(beginning);
+    Optional<TransactionExecution> announced() {
+        return Optional.ofNullable(announced);
     }
 
     Scope requestIsolation(Isolation requested) {
@@ -151,14 +155,14 @@ final class ThreadScope {
         return units;
     }
 
-    void begun(UnitOfWork unit) {
+    void addUnit(UnitOfWork unit) {
         units.push(unit);
         if (units.size() > 1) {
             units.forEach(each -> each.attempt().recordOverlap());
         }
     }
 
-    void ended(UnitOfWork unit) {
+    void removeUnit(UnitOfWork unit) {
         if (units.peek() != unit) {
             throw new IllegalStateException(
                     "A unit of work of " + context.idIfBegun() + " is not running on this thread");
@@ -187,7 +191,10 @@ final class ThreadScope {
         return hasRead || !units.isEmpty();
     }
 
-    /** A branch without a unit or a read no longer waits for the calls that this thread makes. */
+    /**
+     * Reports when this thread no longer holds the branch's connection. Until then, its outgoing calls name the branch
+     * as waiting, so that a call back into this service is rejected instead of waiting for that connection.
+     */
     private void reportIfIdle(XaParticipant participant) {
         if (!reads.containsValue(participant) && units.stream().noneMatch(unit -> unit.owner() == participant)) {
             ContextState.of(context).workEnded(participant.id());

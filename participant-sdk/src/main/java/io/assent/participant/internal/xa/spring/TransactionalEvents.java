@@ -44,20 +44,31 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
         @Override
         public void onApplicationEvent(ApplicationEvent event) {
             TransactionContext context = TransactionContext.current();
-            if (context == null
-                    || TransactionSynchronizationManager.isActualTransactionActive()
-                    || units.position().isSeparate()) {
+            if (context == null || isHandledBySpring()) {
                 super.onApplicationEvent(event);
             } else if (context.isInitiated() && ContextState.of(context).isActiveOnThisThread()) {
                 synchronizationsFor(event).forEach(context::registerSynchronization);
-            } else if ((units.position() == WorkPosition.BETWEEN_UNITS
-                            || ContextState.of(context).isJoinedOnThisThread())
-                    && !isDefaultExecution()) {
+            } else if (isInDistributedMethod(context) && !isDefaultExecution()) {
                 throw ErrorMessages.illegalState(
                         "The event for " + getListenerId() + " would be dropped, because " + explainDrop(context));
             } else {
                 super.onApplicationEvent(event);
             }
+        }
+
+        /** Returns whether the event belongs to a local transaction, or to work that has left the distributed one. */
+        private boolean isHandledBySpring() {
+            return TransactionSynchronizationManager.isActualTransactionActive()
+                    || units.position().isSeparate();
+        }
+
+        /**
+         * Returns whether a {@code @DistributedTransactional} method publishes the event. It expects a delivery even if
+         * it has only joined the transaction, which this thread then cannot provide.
+         */
+        private boolean isInDistributedMethod(TransactionContext context) {
+            return units.position() == WorkPosition.BETWEEN_UNITS
+                    || ContextState.of(context).isJoinedOnThisThread();
         }
 
         private String explainDrop(TransactionContext context) {
@@ -72,10 +83,13 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
                                     + " the initiating service, or set the ID and publish it in a method with @Branch.");
         }
 
-        /** Returns what Spring would register for the event in a local transaction. */
+        /**
+         * Returns the callbacks that Spring would register for the event in a local transaction. It pretends that one is
+         * active, lets Spring register them, and takes them off the thread again.
+         */
         private List<TransactionSynchronization> synchronizationsFor(ApplicationEvent event) {
-            boolean active = TransactionSynchronizationManager.isSynchronizationActive();
-            if (!active) {
+            boolean wasSynchronizing = TransactionSynchronizationManager.isSynchronizationActive();
+            if (!wasSynchronizing) {
                 TransactionSynchronizationManager.initSynchronization();
             }
             List<TransactionSynchronization> before = TransactionSynchronizationManager.getSynchronizations();
@@ -85,7 +99,7 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
                 return Synchronizations.remove(each -> !before.contains(each));
             } finally {
                 TransactionSynchronizationManager.setActualTransactionActive(false);
-                if (!active) {
+                if (!wasSynchronizing) {
                     TransactionSynchronizationManager.clearSynchronization();
                 }
             }

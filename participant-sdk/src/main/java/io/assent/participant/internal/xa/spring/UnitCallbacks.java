@@ -19,7 +19,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * The application's callbacks of one unit of work, with the resources that it has bound to that transaction.
+ * The {@link TransactionSynchronization}s that the application has registered in one unit of work. They run once the
+ * outcome is known, often on another thread. This class therefore also keeps what they expect of their thread: values
+ * such as the user, and the resources that the application has bound with {@code bindResource} during the unit.
  *
  * <p>Such a resource is usually unbound in {@code afterCompletion}, which runs only once the outcome is known. It is
  * therefore taken off the unit's thread, where later transactions would find it, and is bound again for the callbacks.
@@ -32,8 +34,10 @@ final class UnitCallbacks implements TransactionSynchronization {
     private final TransactionContext context;
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
     private final Map<Object, Object> resources = new HashMap<>();
+    private final Thread unitThread = Thread.currentThread();
+
+    /** The keys of the resources that were already bound when the application's code began. Those stay on the thread. */
     private Set<Object> earlierKeys = Set.of();
-    private final Thread origin = Thread.currentThread();
 
     /** Runs a callback with the values of the unit's thread. */
     private Executor withThreadValues = Runnable::run;
@@ -60,7 +64,12 @@ final class UnitCallbacks implements TransactionSynchronization {
         return callbacks.isEmpty();
     }
 
-    /** Captures Spring's own values of this thread, and those that the application has declared. */
+    /**
+     * Captures Spring's own values of this thread, and those that the application has declared.
+     *
+     * @param carrier captures the declared values in an executor that applies them, or is empty if there are none
+     * @param selectedData whether the unit has selected a schema or role, and so seems to have a tenant
+     */
     void carryThreadValues(Optional<Supplier<Executor>> carrier, boolean selectedData) {
         mayLoseTenant = selectedData && carrier.isEmpty();
         if (!callbacks.isEmpty()) {
@@ -109,11 +118,12 @@ final class UnitCallbacks implements TransactionSynchronization {
                 context.idIfBegun().orElse(null)));
     }
 
+    /** Runs callbacks with the unit's resources bound, and then gives the thread its own back. */
     private void withResources(Runnable action) {
         List<Object> keys = List.copyOf(resources.keySet());
         swap(keys);
         try {
-            if (Thread.currentThread() == origin) {
+            if (Thread.currentThread() == unitThread) {
                 action.run();
             } else {
                 warnIfTenantIsLost();
@@ -133,7 +143,10 @@ final class UnitCallbacks implements TransactionSynchronization {
         }
     }
 
-    /** Exchanges the retained resources with those that the thread has for the same keys. */
+    /**
+     * Exchanges the retained resources with those that the thread has for the same keys. A second exchange restores the
+     * thread, and retains only the resources that the callbacks have left bound.
+     */
     private void swap(List<Object> keys) {
         for (Object key : keys) {
             Object bound = TransactionSynchronizationManager.unbindResourceIfPossible(key);

@@ -83,13 +83,12 @@ final class UnitOfWork implements LiveBranch.Unit {
     private String managerName = "";
 
     /** The connection or persistence context that the manager has bound for the unit, if it reveals one. */
-    private @Nullable Object ownResource;
+    private @Nullable Object boundResource;
 
     /** Null until the branch has admitted the unit. */
     private @Nullable Entered entered;
 
-    /** Whether the advice of a {@code @Branch} method ends the unit. */
-    private boolean advised;
+    private boolean ofBranchMethod;
 
     /** Why the unit's method has failed, for the reason of an abort. */
     private @Nullable String failure;
@@ -137,7 +136,10 @@ final class UnitOfWork implements LiveBranch.Unit {
         return entered != null;
     }
 
-    /** A failure aborts the transaction, because the application may mistake it for the failure of one statement. */
+    /**
+     * Enters the branch on the unit's first use. A failure to do so aborts the transaction, because the application may
+     * mistake it for the failure of one statement, and continue.
+     */
     private Entered enterIfNeeded() {
         if (entered == null) {
             try {
@@ -188,10 +190,18 @@ final class UnitOfWork implements LiveBranch.Unit {
         return state == State.SUSPENDED;
     }
 
-    /** Records that Spring has suspended or resumed the unit's transaction. */
-    void setSuspended(boolean suspended) {
-        State next = suspended ? State.SUSPENDED : State.ACTIVE;
-        if (state != (suspended ? State.ACTIVE : State.SUSPENDED)) {
+    /** Records that Spring has suspended the unit's transaction. */
+    void suspend() {
+        changeState(State.ACTIVE, State.SUSPENDED);
+    }
+
+    /** Records that Spring has resumed the unit's transaction. */
+    void resume() {
+        changeState(State.SUSPENDED, State.ACTIVE);
+    }
+
+    private void changeState(State expected, State next) {
+        if (state != expected) {
             throw new IllegalStateException("A unit of work cannot change from " + state + " to " + next);
         }
         state = next;
@@ -199,7 +209,7 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Records the manager's resource, once Spring has begun the transaction. */
     void recordBoundResource() {
-        ownResource = resources.bound();
+        boundResource = resources.bound();
         callbacks.transactionBegan();
     }
 
@@ -208,13 +218,16 @@ final class UnitOfWork implements LiveBranch.Unit {
      * resource suspends it too, but leaves its resource bound.
      */
     boolean isSuspendedByPropagation() {
-        return isSuspended()
-                && (ownResource == null ? !access.isUsedByCurrentTransaction() : ownResource != resources.bound());
+        return isSuspended() && !isResourceStillBound();
+    }
+
+    private boolean isResourceStillBound() {
+        return boundResource == null ? access.isUsedByCurrentTransaction() : boundResource == resources.bound();
     }
 
     /** Rejects a resource that would commit with the unit's Spring transaction, but outside the branch. */
     void rejectForeignResources() {
-        RequestResources.rejectForeign(manager, enclosingResources);
+        ForeignResources.reject(manager, enclosingResources);
     }
 
     /**
@@ -255,14 +268,13 @@ final class UnitOfWork implements LiveBranch.Unit {
         return state != State.NEW;
     }
 
-    /** Marks the unit as owned by a {@code @Branch} method, whose advice ends it. */
-    void markAdvised() {
-        advised = true;
+    void markOfBranchMethod() {
+        ofBranchMethod = true;
     }
 
-    /** Returns whether a {@code @Branch} method ends the unit. Otherwise it ends with its Spring transaction. */
-    boolean isAdvised() {
-        return advised;
+    /** Returns whether {@link BranchInterceptor} begins and ends the unit. Any other ends with its Spring transaction. */
+    boolean isOfBranchMethod() {
+        return ofBranchMethod;
     }
 
     /** Records that the Spring transaction has ended, and whether it committed. */
@@ -348,12 +360,12 @@ final class UnitOfWork implements LiveBranch.Unit {
         attempt.stopWatching();
         ContextState.of(context).incoming().optionalWork().ifPresent(call -> endInOptionalCall(call, inLaterUnit));
         access.end();
-        boolean alive = entered == null ? endWithoutBranch() : leave(entered.branch(), entered.resource());
-        if (!alive) {
+        boolean canCommit = entered == null ? endWithoutBranch() : leave(entered.branch(), entered.resource());
+        if (!canCommit) {
             String cause = isLocallyCommitted() ? "the branch was rolled back concurrently" : "the unit of work failed";
             member.voteNo(member.abortReason().orElse(cause));
         }
-        return alive;
+        return canCommit;
     }
 
     private boolean endWithoutBranch() {
@@ -361,6 +373,7 @@ final class UnitOfWork implements LiveBranch.Unit {
         return isLocallyCommitted() && access.violation() == null;
     }
 
+    /** Frees the branch for the next unit. If work of this one is missing, the whole branch rolls back. */
     private boolean leave(LiveBranch branch, ResourceBranch resource) {
         if (access.mayHaveLeftState()) {
             resource.preventReuse();
@@ -369,8 +382,8 @@ final class UnitOfWork implements LiveBranch.Unit {
         if (!undone) {
             branch.endedUnits().countKeptUnit();
         }
-        boolean intact = (isLocallyCommitted() || undone) && access.violation() == null && hasSurvivedErrors();
-        if (!intact) {
+        boolean endedInOrder = isLocallyCommitted() || undone;
+        if (!endedInOrder || access.violation() != null || !hasSurvivedErrors()) {
             return branch.end(failureReason(), List.of(), cacheChanges);
         }
         if (access.hasOnlyRead() && callbacks.isEmpty()) {
@@ -384,19 +397,27 @@ final class UnitOfWork implements LiveBranch.Unit {
         if (callbacks.isEmpty()) {
             return List.of();
         }
-        UnitCallbacks own = drainCallbacks();
-        return List.of(context.isInitiated() ? InitiatorCallbacks.relay(context, own) : own);
+        UnitCallbacks drained = drainCallbacks();
+        return List.of(context.isInitiated() ? InitiatorCallbacks.relay(context, drained) : drained);
     }
 
-    /** An error that the application has caught may have rolled back the whole branch (rule P10). */
+    /**
+     * Returns whether the branch still has its work. The database may have rolled it back for an SQL error that the
+     * application has caught, and the branch must then not vote YES (rule P10).
+     */
     private boolean hasSurvivedErrors() {
         return access.error() == null || enterIfNeeded().resource().isIntact();
     }
 
-    /** Undoes the unit if it or its call has failed, and otherwise lets the call undo it later. */
+    /**
+     * Ends a unit of a request whose caller can commit without it. If the unit or the request has failed, the unit is
+     * undone now. Otherwise the request can undo it later, before an error response.
+     */
     private void endInOptionalCall(OptionalWork call, BooleanSupplier inLaterUnit) {
-        boolean hidesViolation = isLocallyCommitted() && access.violation() != null;
-        if (state == State.UNDONE || hidesViolation) {
+        if (state == State.UNDONE) {
+            return;
+        }
+        if (isLocallyCommitted() && access.violation() != null) {
             return; // A method that has returned despite a violation aborts the transaction, as in any call.
         }
         if (isLocallyCommitted() && hasSurvivedErrors()) {
@@ -411,9 +432,10 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     private String failureReason() {
-        String violation = isLocallyCommitted() ? access.violation() : null;
-        String cause = violation != null ? violation : failure != null ? failure : access.error();
-        String reason = cause != null ? cause : "the local Spring transaction was rolled back";
+        String reason = Optional.ofNullable(isLocallyCommitted() ? access.violation() : null)
+                .or(() -> Optional.ofNullable(failure))
+                .or(() -> Optional.ofNullable(access.error()))
+                .orElse("the local Spring transaction was rolled back");
         return RemoteText.abbreviate(reason, MAX_REASON_LENGTH);
     }
 

@@ -24,6 +24,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
  *
  * <p>A transaction's context may be propagated to other threads, but its branch is not. Only the thread on which the
  * request or the initiating method entered the transaction may work in the branch.
+ *
+ * <p>A thread's units form a stack, with at most one unit for each database. The <em>innermost</em> unit is on top. It is
+ * also the <em>active</em> one, unless Spring has suspended its transaction. One instance serves the whole application.
  */
 public final class UnitOfWorkTracker {
 
@@ -37,7 +40,12 @@ public final class UnitOfWorkTracker {
      * @param unit the unit that had already begun, if any. The work of a later unit is part of the branch again
      */
     private record IndependentScope(
-            TransactionContext context, @Nullable UnitOfWork unit) {}
+            TransactionContext context, @Nullable UnitOfWork unit) {
+
+        boolean appliesTo(@Nullable TransactionContext currentContext, @Nullable UnitOfWork innermostUnit) {
+            return context == currentContext && unit == innermostUnit;
+        }
+    }
 
     private static final ThreadLocal<@Nullable IndependentScope> INDEPENDENT_SCOPE = new ThreadLocal<>();
 
@@ -48,7 +56,8 @@ public final class UnitOfWorkTracker {
     /**
      * Creates an instance for one service.
      *
-     * @param contextCarrier carries a thread's values, such as the tenant, to its after-commit callbacks
+     * @param participants supplies the service's participants, whose beans are created after this one
+     * @param contextCarrier supplies the {@linkplain #contextCarrier() carrier} of a thread's values
      */
     public UnitOfWorkTracker(
             Supplier<OwnParticipants> participants, Supplier<Optional<Supplier<Executor>>> contextCarrier) {
@@ -62,9 +71,9 @@ public final class UnitOfWorkTracker {
         if (context == null && THREAD_SCOPE.get() == null) {
             return WorkPosition.NO_TRANSACTION;
         }
-        UnitOfWork unit = current().orElse(null);
+        UnitOfWork unit = innermost().orElse(null);
         IndependentScope independent = INDEPENDENT_SCOPE.get();
-        if (independent != null && independent.context == context && independent.unit == unit) {
+        if (independent != null && independent.appliesTo(context, unit)) {
             return WorkPosition.INDEPENDENT;
         }
         // TransactionContext.suspend() affects only calls, so a unit takes precedence over a missing context.
@@ -82,13 +91,15 @@ public final class UnitOfWorkTracker {
     }
 
     /**
-     * Returns whether the application has declared this thread's work independent. This is not part of the position,
-     * because finding the cause of a suspension can fetch a connection, and a data source needs the position for that.
+     * Returns whether {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has made this thread's work independent.
+     *
+     * <p>{@link #position} cannot include this. Finding out why a unit is suspended can fetch a connection, for which the
+     * data source would ask for the position again.
      */
     public boolean isDeclaredIndependent() {
         return switch (position()) {
             case INDEPENDENT -> true;
-            case SUSPENDED_UNIT -> current().orElseThrow().isSuspendedByPropagation();
+            case SUSPENDED_UNIT -> innermost().orElseThrow().isSuspendedByPropagation();
             case NO_TRANSACTION, IN_UNIT, BETWEEN_UNITS, IN_REQUEST, OTHER_THREAD -> false;
         };
     }
@@ -96,7 +107,7 @@ public final class UnitOfWorkTracker {
     /** Returns whether independent work has suspended a unit or an initiating method, rather than only a request. */
     public boolean hasSuspendedTransaction() {
         return isDeclaredIndependent()
-                && (current().isPresent() || entryInto(TransactionContext.current()) == EntryPoint.METHOD);
+                && (innermost().isPresent() || entryInto(TransactionContext.current()) == EntryPoint.METHOD);
     }
 
     /** Returns the way in which this thread has entered the transaction. */
@@ -120,6 +131,10 @@ public final class UnitOfWorkTracker {
                         "A unit of work of " + context.idIfBegun() + " cannot run on this thread"));
     }
 
+    /**
+     * Returns what carries a thread's values, such as the tenant, to its after-commit callbacks. Each call of the
+     * supplier captures the current values in an executor. Empty if the application has no {@code ActionContext} bean.
+     */
     Optional<Supplier<Executor>> contextCarrier() {
         return contextCarrier.get();
     }
@@ -200,7 +215,7 @@ public final class UnitOfWorkTracker {
         if (ContextState.of(context).incoming().optionalWork().isPresent()) {
             unit.attempt().begin();
         }
-        requireScope(context).begun(unit);
+        requireScope(context).addUnit(unit);
         return unit;
     }
 
@@ -209,7 +224,7 @@ public final class UnitOfWorkTracker {
         UnitOfWork unit = newUnit(participant, context, manager);
         // Begins the transaction now. At the first statement, a data access library would wrap a failure to do so.
         TransactionId unused = context.id();
-        requireScope(context).begun(unit);
+        requireScope(context).addUnit(unit);
         return unit;
     }
 
@@ -219,7 +234,7 @@ public final class UnitOfWorkTracker {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
         participant.requireEndpoint();
-        if (current().isPresent()) {
+        if (innermost().isPresent()) {
             // The request's persistence context must change to the branch's connection.
             participant.requestResources(manager).releaseConnection();
         }
@@ -240,9 +255,9 @@ public final class UnitOfWorkTracker {
      * @return whether the branch can still commit; if not, the transaction has been marked rollback-only
      */
     boolean end(UnitOfWork unit) {
-        requireScope(unit.context()).ended(unit);
-        boolean alive = unit.end(() -> unitOf(unit.owner()).isPresent());
-        // The branch has taken the callbacks of a unit whose work it has kept.
+        requireScope(unit.context()).removeUnit(unit);
+        boolean canCommit = unit.end(() -> unitOf(unit.owner()).isPresent());
+        // If the unit's work is in the branch, that has taken the callbacks. Any that remain must see a rollback now.
         UnitCallbacks rolledBack = unit.drainCallbacks();
         if (!rolledBack.isEmpty()) {
             // As after a local rollback, a transaction that a callback begins is independent.
@@ -251,12 +266,15 @@ public final class UnitOfWorkTracker {
                 rolledBack.afterCompletion(TransactionSynchronization.STATUS_ROLLED_BACK);
             }
         }
-        return alive;
+        return canCommit;
     }
 
-    /** Ends a unit whose transaction manager has completed its transaction but has kept the connection. */
+    /**
+     * Ends the innermost unit if its Spring transaction has completed. A unit outside {@code @Branch} normally ends when
+     * the manager releases the connection, but a manager may keep that after the transaction.
+     */
     void endCompletedUnit() {
-        current().filter(unit -> unit.isCompleted() && !unit.isAdvised()).ifPresent(this::end);
+        innermost().filter(unit -> unit.isCompleted() && !unit.isOfBranchMethod()).ifPresent(this::end);
     }
 
     /** Keeps a callback until the outcome is known. The thread must be {@linkplain WorkPosition#IN_UNIT in a unit}. */
@@ -280,17 +298,17 @@ public final class UnitOfWorkTracker {
 
     /** Returns the cache changes of this thread's unit, unless the thread's work is independent of it. */
     public Optional<CacheChanges> cacheChanges() {
-        return current().filter(unit -> !isDeclaredIndependent()).map(UnitOfWork::cacheChanges);
+        return innermost().filter(unit -> !isDeclaredIndependent()).map(UnitOfWork::cacheChanges);
     }
 
     /** Returns the innermost unit that has begun on this thread, even if it is suspended. */
-    Optional<UnitOfWork> current() {
+    Optional<UnitOfWork> innermost() {
         return scope().map(scope -> scope.units().peek());
     }
 
     /** Returns this thread's unit, unless it is suspended. */
     Optional<UnitOfWork> active() {
-        return current().filter(unit -> !unit.isSuspended());
+        return innermost().filter(unit -> !unit.isSuspended());
     }
 
     /** Returns all units that have begun on this thread, innermost first. */
@@ -331,7 +349,7 @@ public final class UnitOfWorkTracker {
             return () -> {};
         }
         IndependentScope before = INDEPENDENT_SCOPE.get();
-        INDEPENDENT_SCOPE.set(new IndependentScope(context, current().orElse(null)));
+        INDEPENDENT_SCOPE.set(new IndependentScope(context, innermost().orElse(null)));
         return () -> INDEPENDENT_SCOPE.set(before);
     }
 }

@@ -1,8 +1,10 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.WorkOutsideBranchException;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -12,8 +14,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * A read-write local transaction that runs inside a distributed transaction but outside its branch. It may read,
- * because its connection rejects each write. It cannot commit if it has a resource whose writes the SDK does not see.
+ * Checks the commit of a read-write Spring transaction that runs inside a distributed transaction but outside its branch,
+ * as a plain {@code @Transactional} method does in a received request.
+ *
+ * <p>Such a transaction commits at once, so a change would survive an abort. It is harmless on a data source that the SDK
+ * intercepts, because that rejects each write. With any other resource, the SDK cannot know whether it has written, and
+ * rejects the commit.
  */
 final class UnjoinedTransaction implements TransactionSynchronization {
 
@@ -21,14 +27,14 @@ final class UnjoinedTransaction implements TransactionSynchronization {
             "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
             UnjoinedTransaction.class.getClassLoader());
 
-    private final String name;
+    private final String managerName;
     private final PlatformTransactionManager manager;
     private final TransactionExecution transaction;
     private final List<Object> enclosingResources =
             List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
 
-    UnjoinedTransaction(String name, PlatformTransactionManager manager, TransactionExecution transaction) {
-        this.name = name;
+    UnjoinedTransaction(String managerName, PlatformTransactionManager manager, TransactionExecution transaction) {
+        this.managerName = managerName;
         this.manager = manager;
         this.transaction = transaction;
     }
@@ -41,26 +47,37 @@ final class UnjoinedTransaction implements TransactionSynchronization {
     }
 
     /** Returns the error for a transaction of this manager that may have written without the SDK's knowledge. */
-    static WorkOutsideBranchException unobservable(String name) {
-        return new WorkOutsideBranchException("A transaction of \"" + name + "\" would commit outside the branch, and"
+    static WorkOutsideBranchException unobservable(String managerName) {
+        return new WorkOutsideBranchException("A transaction of \"" + managerName + "\" would commit outside the branch, and"
                 + " the SDK cannot see whether it writes. Make it read-only" + ErrorMessages.INDEPENDENT_WORK_HINT);
     }
 
     @Override
     public void beforeCommit(boolean readOnly) {
-        RequestResources.rejectForeign(manager, enclosingResources);
+        ForeignResources.reject(manager, enclosingResources);
         try {
-            if (!(HAS_JDBC
-                    && transaction instanceof DefaultTransactionStatus status
-                    && status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc
-                    && jdbc.hasConnectionHolder()
-                    && jdbc.getConnectionHolder().getConnection().isWrapperFor(InterceptedDataSource.class))) {
-                throw unobservable(name);
+            if (!usesInterceptedConnection()) {
+                throw unobservable(managerName);
             }
         } catch (SQLException e) {
-            WorkOutsideBranchException rejection = unobservable(name);
+            WorkOutsideBranchException rejection = unobservable(managerName);
             rejection.addSuppressed(e);
             throw rejection;
         }
+    }
+
+    private boolean usesInterceptedConnection() throws SQLException {
+        Connection connection = connection();
+        return connection != null && connection.isWrapperFor(InterceptedDataSource.class);
+    }
+
+    /** Returns the transaction's connection, or null if its manager does not use JDBC or does not reveal it. */
+    private @Nullable Connection connection() {
+        if (HAS_JDBC
+                && transaction instanceof DefaultTransactionStatus status
+                && status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc) {
+            return jdbc.hasConnectionHolder() ? jdbc.getConnectionHolder().getConnection() : null;
+        }
+        return null;
     }
 }

@@ -41,7 +41,7 @@ public enum WorkPosition {
     /** The transaction was propagated from another thread. Queries see only committed data and writes are rejected. */
     OTHER_THREAD;
 
-    /** Returns whether the work has been separated from the thread's distributed transaction. */
+    /** Returns whether the work has left the thread's distributed transaction, usually by its propagation. */
     boolean isSeparate() {
         return this == SUSPENDED_UNIT || this == INDEPENDENT;
     }

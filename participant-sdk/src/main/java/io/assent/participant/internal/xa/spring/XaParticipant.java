@@ -24,8 +24,9 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * One of this service's participants, of which each database has one. It admits units of work and reads to the
- * participant's branches, and answers questions about those branches. This class is thread-safe.
+ * The participant of one of this service's databases, as the Spring integration sees it. It has at most one branch in
+ * each distributed transaction. It lets units of work and queries into that branch, and answers questions about it. This
+ * class is thread-safe.
  */
 public final class XaParticipant {
 
@@ -87,7 +88,7 @@ public final class XaParticipant {
     /** Returns whether this is the participant's transaction manager, or the target of its proxy. */
     boolean isManagedBy(PlatformTransactionManager candidate) {
         return manager()
-                .filter(own -> own == candidate || AopProxyUtils.getSingletonTarget(own) == candidate)
+                .filter(bean -> bean == candidate || AopProxyUtils.getSingletonTarget(bean) == candidate)
                 .isPresent();
     }
 
@@ -113,7 +114,7 @@ public final class XaParticipant {
         return workIn(context).isPresent() || memberIn(context).knownToCaller().isPresent();
     }
 
-    /** Begins a read of the work that this transaction has done here, if there is any. */
+    /** Lends the branch's connection to a query outside a unit. Returns empty if the query is to use the pool instead. */
     Optional<BranchRead> beginRead(TransactionContext context) {
         TransactionId transaction = context.idIfBegun().orElse(null);
         OwnMember member = memberIn(context);
@@ -128,7 +129,8 @@ public final class XaParticipant {
         Optional<BranchRead> read =
                 KnownCaller.BEAN_CREATION.isOnStack() ? Optional.empty() : branch.beginRead(context.deadline());
         if (read.isPresent()) {
-            // A retry may succeed because it finds the row of a call whose response is lost.
+            // Even a read makes the branch enlist. A retried request may succeed only because it finds the row that an
+            // earlier call has written, and the initiator may never have received that call's response.
             branch.work().ifPresent(work -> member.recordUse(branch, work));
         }
         return read;
@@ -154,30 +156,41 @@ public final class XaParticipant {
             checkCanOpenBranch(context);
         }
         boolean firstUnit = earlier == null;
-        String token = earlier != null
-                ? earlier.member().token()
-                : member.knownToCaller().map(LiveMember::token).orElse(null);
-        boolean newCall = context.isInitiated() || firstUnit;
+        boolean countsAsCall = context.isInitiated() || firstUnit;
         LiveBranch.WorkRequest request = new LiveBranch.WorkRequest(
-                token, newCall, !readOnly, context.isInitiated(), isolation, context.deadline());
-        LiveBranch branch;
-        try {
-            branch = branches.begin(transaction, request, unit);
-        } catch (BranchRefusedException e) {
-            if (e.type() == ProblemType.NOT_READY) {
-                member.recordRejection();
-            }
-            throw member.abortReason()
-                    .filter(reason -> e.type() == ProblemType.BRANCH_LOST)
-                    .map(reason -> Rejections.rolledBack(transaction, reason))
-                    .orElse(e);
-        }
-        member.recordUnit(branch);
+                expectedToken(member, earlier), countsAsCall, !readOnly, context.isInitiated(), isolation, context.deadline());
+        member.recordUnit(beginIn(transaction, request, unit, member));
         if (firstUnit && member.isAskedForEarlyVote()) {
             ContextState.of(context).beforeAnswer(() -> {
                 retries.abortIfPending(member);
                 member.prepareBeforeResponse();
             });
+        }
+    }
+
+    /**
+     * Returns the token of the branch in which the transaction has already worked, or null if none is known. If the
+     * branch here has another token, that work has been lost, as in a restart.
+     */
+    private static @Nullable String expectedToken(OwnMember member, @Nullable BranchMember earlier) {
+        return earlier != null
+                ? earlier.member().token()
+                : member.knownToCaller().map(LiveMember::token).orElse(null);
+    }
+
+    private LiveBranch beginIn(
+            TransactionId transaction, LiveBranch.WorkRequest request, LiveBranch.Unit unit, OwnMember member) {
+        try {
+            return branches.begin(transaction, request, unit);
+        } catch (BranchRefusedException e) {
+            if (e.type() == ProblemType.NOT_READY) {
+                member.recordRejection();
+            }
+            // If this instance knows why the branch is gone, that reason is more useful than "lost".
+            throw member.abortReason()
+                    .filter(reason -> e.type() == ProblemType.BRANCH_LOST)
+                    .map(reason -> Rejections.rolledBack(transaction, reason))
+                    .orElse(e);
         }
     }
 
@@ -213,11 +226,11 @@ public final class XaParticipant {
     /** Rejects the call if the caller knows that another instance holds the participant's branch. */
     void rejectIfHeldElsewhere(TransactionContext context) {
         LiveMember live = memberIn(context).knownToCaller().orElse(null);
-        String holder = live == null ? null : live.endpoint();
-        if (live != null && holder != null && !holder.equals(identity.endpoint().get())) {
+        String heldAt = live == null ? null : live.endpoint();
+        if (live != null && heldAt != null && !heldAt.equals(identity.endpoint().get())) {
             throw branches.isOfOtherDatabase(live.token())
-                    ? Rejections.duplicateId(context.id(), id(), holder)
-                    : Rejections.heldAt(context.id(), holder);
+                    ? Rejections.duplicateId(context.id(), id(), heldAt)
+                    : Rejections.heldAt(context.id(), heldAt);
         }
     }
 }
