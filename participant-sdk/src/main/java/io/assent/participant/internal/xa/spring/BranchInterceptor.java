@@ -75,7 +75,10 @@ public final class BranchInterceptor implements MethodInterceptor {
             case LOCAL -> invokeLocally(invocation, method);
             case JOIN_UNIT -> method.invokeJoining(invocation);
             case BEGIN_UNIT -> invokeInNewUnit(invocation, method);
-            default -> throw rejection(destination, method);
+            default -> {
+                DestinationLog.rejected(destination, method);
+                throw rejection(destination, method);
+            }
         };
     }
 

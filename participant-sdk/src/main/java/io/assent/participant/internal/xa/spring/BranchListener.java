@@ -38,6 +38,7 @@ public class BranchListener implements TransactionExecutionListener {
     final String name;
     final PlatformTransactionManager manager;
     final UnitOfWorkTracker units;
+    final DestinationLog log;
 
     private final InitiatingMethods initiatingMethods;
     private final AtomicBoolean listenersChecked = new AtomicBoolean();
@@ -51,12 +52,17 @@ public class BranchListener implements TransactionExecutionListener {
         this.name = name;
         this.manager = manager;
         this.units = units;
+        this.log = new DestinationLog(name, units);
         this.initiatingMethods = new InitiatingMethods(units);
     }
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (units.position() != WorkPosition.NO_TRANSACTION && !transaction.isNested()) {
+        if (transaction.isNested()) {
+            log.nested(transaction);
+        } else if (units.position() == WorkPosition.NO_TRANSACTION) {
+            log.local(transaction.getTransactionName());
+        } else {
             DefaultTransactionDefinition visible = new DefaultTransactionDefinition();
             visible.setName(transaction.getTransactionName());
             visible.setReadOnly(transaction.isReadOnly());
@@ -83,6 +89,13 @@ public class BranchListener implements TransactionExecutionListener {
         switch (destination) {
             case JOIN_UNIT -> startUnit(transaction, () -> units.innermost().orElseThrow());
             case BEGIN_UNIT -> startUnit(transaction, () -> beginUnit(definition));
+            default -> stayOutsideUnits(destination, definition);
+        }
+    }
+
+    private void stayOutsideUnits(Destination destination, TransactionDefinition definition) {
+        log.decided(destination, definition);
+        switch (destination) {
             case READ_FROM_POOL -> participant().rejectIfHeldElsewhere(context());
             case REJECT_FOREIGN_MANAGER ->
                 throw new WorkOutsideBranchException("A transaction of \"" + name
@@ -106,7 +119,9 @@ public class BranchListener implements TransactionExecutionListener {
                     + "\" has transaction synchronization disabled. Enable it, because branches require it.");
         }
         if (transaction != null) {
-            unit.get().startAs(transaction, name);
+            UnitOfWork starting = unit.get();
+            starting.startAs(transaction, name);
+            log.unitStarted(starting);
         }
     }
 
@@ -277,6 +292,7 @@ public class BranchListener implements TransactionExecutionListener {
         @Override
         public void suspend() {
             unit.suspend();
+            log.unitSuspended(unit);
         }
 
         @Override
@@ -287,6 +303,7 @@ public class BranchListener implements TransactionExecutionListener {
                     .ifPresent(inner -> inner.resources().releaseConnection());
             units.endCompletedUnit();
             unit.resume();
+            log.unitResumed(unit);
         }
 
         @Override
@@ -306,6 +323,7 @@ public class BranchListener implements TransactionExecutionListener {
         public void afterCompletion(int status) {
             enclosing.close();
             unit.complete(status == STATUS_COMMITTED);
+            log.unitCompleted(unit);
             if (!unit.isOfBranchMethod()) {
                 // Wrappers may still run statements while the connection is closed.
                 unit.access().whenReleased(units::endCompletedUnit);

@@ -74,12 +74,18 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     @Override
     public void beforeBegin(TransactionExecution transaction) {
         units.scope().ifPresent(scope -> scope.setAnnounced(transaction));
+        if (transaction.isNested()) {
+            log.nested(transaction);
+        }
     }
 
     @Override
     public @Nullable Object intercept(Object target, Method method, Object[] arguments, MethodProxy original)
             throws Throwable {
         if (isThreadUninvolved()) {
+            if (DestinationLog.isEnabled() && method.getName().equals(ManagerSubclass.BEGIN)) {
+                log.decided(Destination.LOCAL, (TransactionDefinition) arguments[1]);
+            }
             return original.invokeSuper(target, arguments);
         }
         ThrowingCall call = () -> original.invokeSuper(target, arguments);
@@ -105,6 +111,8 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         prepareSynchronization.run();
         if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
             beginNotSupported(status, definition);
+        } else if (!status.isNewTransaction()) {
+            log.notBegun(status, definition);
         }
     }
 
@@ -142,6 +150,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         Predicate<Fact> facts = new ThreadFacts(units, manager, definition)
                 .or(fact -> fact == Fact.END_IS_OBSERVABLE && status.isNewSynchronization());
         Destination destination = Destination.of(Hook.MANAGER, units.position(), definition, facts);
+        log.decided(destination, definition);
         if (destination == Destination.REJECT_UNOBSERVABLE_END) {
             throw ErrorMessages.illegalState("A template or rule with NOT_SUPPORTED cannot suspend the"
                     + " distributed transaction here, because Spring would not report when it ends. Move the work to a"

@@ -258,6 +258,11 @@ final class UnitOfWork implements LiveBranch.Unit {
         }
     }
 
+    /** Returns the name of the unit's Spring transaction, which is empty if that has none or has not begun. */
+    String name() {
+        return execution == null ? "" : execution.getTransactionName();
+    }
+
     /** Returns whether the given Spring transaction is the unit's own, rather than one inside it. */
     boolean runsAs(TransactionExecution transaction) {
         return execution == transaction;

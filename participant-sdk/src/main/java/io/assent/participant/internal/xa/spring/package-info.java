@@ -26,7 +26,7 @@
  * its thread a {@code ThreadScope}. Only that thread may use the branch. The tracker computes the thread's {@link
  * WorkPosition} from the scope, and data sources, listeners and actions decide by that value. {@code
  * Destination} decides what becomes of each Spring transaction. Start reading at these two. Outside a unit,
- * {@link BranchVisibility} lets queries see the branch.
+ * {@link BranchVisibility} lets queries see the branch. {@code DestinationLog} explains each decision at DEBUG.
  *
  * <h2>The life of a unit</h2>
  *
