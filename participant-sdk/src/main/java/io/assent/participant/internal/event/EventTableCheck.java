@@ -60,7 +60,8 @@ public final class EventTableCheck implements MethodInterceptor {
             return;
         }
         // A new thread inherits no tenant, so it finds the table that the registry's own threads use.
-        sharedTable = CompletableFuture.supplyAsync(tableOfThread, task -> BackgroundThreads.start("assent-events", task))
+        sharedTable = CompletableFuture.supplyAsync(
+                        tableOfThread, task -> BackgroundThreads.start("assent-events", task))
                 .join();
         if (!usedTable.equals(sharedTable)) {
             String problem = "an event was stored in the table event_publication of a tenant's schema, from which it"

@@ -196,7 +196,8 @@ final class BranchReportingResponse extends InterceptedResponse {
         } else if (HeaderValues.TRUE.equals(request.getHeader(Headers.UNDO))) {
             optionalResult = work.beforeError();
         } else {
-            // Without Assent-Undo, work that has succeeded commits despite the error status, as a recorded decline must.
+            // Without Assent-Undo, work that has succeeded commits despite the error status, as a recorded decline
+            // must.
             work.keep();
             optionalResult = work.beforeError() == OptionalWork.Result.UNDONE ? OptionalWork.Result.UNDONE : null;
         }

@@ -166,7 +166,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
         LocalBranches branches = local.get();
         Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
         if (HeaderValues.TRUE.equals(request.getHeader(Headers.REQUIRED))) {
-            // The caller cannot commit without the response, so the enlistment can overlap the work. Any other caller may
+            // The caller cannot commit without the response, so the enlistment can overlap the work. Any other caller
+            // may
             // stop waiting and commit, which an early enlistment would prevent.
             ContextState.of(context).incoming().markRequired(enlistment::start);
         }
@@ -197,7 +198,10 @@ public final class TransactionFilter extends OncePerRequestFilter {
 
     /** Runs the rest of the filter chain, and then closes the scope in which the thread may use the branches. */
     private static void runApplication(
-            TransactionContext.Scope entered, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            TransactionContext.Scope entered,
+            HttpServletRequest request,
+            HttpServletResponse response,
+            FilterChain chain)
             throws ServletException, IOException {
         try {
             chain.doFilter(request, response);

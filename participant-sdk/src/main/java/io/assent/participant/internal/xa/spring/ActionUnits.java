@@ -125,8 +125,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
     /** Returns whether this thread's changes may belong to a distributed transaction. */
     public boolean isInDistributedTransaction() {
         return TransactionContext.current() != null
-                && (!units.position().isSeparate()
-                        || !changedUnitsStillBound().isEmpty());
+                && (!units.position().isSeparate() || !changedUnitsStillBound().isEmpty());
     }
 
     /**

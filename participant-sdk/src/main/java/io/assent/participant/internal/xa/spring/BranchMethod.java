@@ -79,7 +79,8 @@ record BranchMethod(
                 AnnotationPointcuts.onMethod(invocation, Branch.class).isPresent();
         Branch branch = AnnotationPointcuts.require(invocation, Branch.class);
         TransactionDefinition declaredOrNull = spring.declared(invocation);
-        TransactionDefinition declared = Objects.requireNonNullElseGet(declaredOrNull, DefaultTransactionAttribute::new);
+        TransactionDefinition declared =
+                Objects.requireNonNullElseGet(declaredOrNull, DefaultTransactionAttribute::new);
         if (branchIsOnMethod) {
             rejectIndependent(name, declared);
         }
@@ -110,7 +111,8 @@ record BranchMethod(
                 spring.invoker(manager, inBranch, rollbackOn),
                 spring.invoker(manager, local, rollbackOn),
                 local,
-                new EnclosingMethod(qualifiedName, EnclosingTransaction.begins(declaredOrNull), isolation != Isolation.DEFAULT),
+                new EnclosingMethod(
+                        qualifiedName, EnclosingTransaction.begins(declaredOrNull), isolation != Isolation.DEFAULT),
                 orm);
     }
 

@@ -145,8 +145,14 @@ record DestinationLog(String manager, UnitOfWorkTracker units) {
             case REJECT_UNKNOWN_PROPAGATION -> "its manager is final or a proxy, and so hides the propagation";
             case REJECT_UNOBSERVABLE_WRITES -> "it is outside the branch and the SDK cannot see whether it writes";
             case REJECT_UNOBSERVABLE_END -> "Spring would not report the end of its NOT_SUPPORTED";
-            case LOCAL, JOIN_UNIT, BEGIN_UNIT, BEGIN_INDEPENDENT, INDEPENDENT, READ_OUTSIDE_UNITS, READ_FROM_POOL, ASK_MANAGER ->
-                "its destination " + rejection + " is unexpected";
+            case LOCAL,
+                    JOIN_UNIT,
+                    BEGIN_UNIT,
+                    BEGIN_INDEPENDENT,
+                    INDEPENDENT,
+                    READ_OUTSIDE_UNITS,
+                    READ_FROM_POOL,
+                    ASK_MANAGER -> "its destination " + rejection + " is unexpected";
         };
         return "is rejected, because " + reason;
     }

@@ -34,7 +34,8 @@ final class InitiatingMethods {
         }
         String method = running.get();
         if (method.equals(transaction.getTransactionName())) {
-            return describe(new Key(method, /* transactional= */ true)).enter(manager, unit.resources()::connection)::close;
+            return describe(new Key(method, /* transactional= */ true)).enter(manager, unit.resources()::connection)
+                    ::close;
         }
         if (deservesWarning(unit, transaction)) {
             describe(new Key(method, /* transactional= */ false)).reportDeferred(transaction.getTransactionName());

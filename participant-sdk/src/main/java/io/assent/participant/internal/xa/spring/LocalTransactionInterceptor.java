@@ -90,8 +90,9 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         }
         Scope joined = EnclosingTransaction.exists() ? joinEnclosing(attribute, invocation, type) : () -> {};
         try (joined) {
-            Scope scope =
-                    TransactionContext.current() == null ? () -> {} : applyToThread(attribute, invocation.getMethod(), type);
+            Scope scope = TransactionContext.current() == null
+                    ? () -> {}
+                    : applyToThread(attribute, invocation.getMethod(), type);
             try (scope) {
                 return invocation.proceed();
             }

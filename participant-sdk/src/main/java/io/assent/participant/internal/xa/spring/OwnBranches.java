@@ -86,8 +86,8 @@ public record OwnBranches(
      */
     @Override
     public Scope enter(TransactionContext context) {
-        boolean outermost =
-                units.entryInto(context) != EntryPoint.METHOD && units.innermost().isEmpty();
+        boolean outermost = units.entryInto(context) != EntryPoint.METHOD
+                && units.innermost().isEmpty();
         RequestResources request = new RequestResources(manager.get(), orm);
         Scope entered = units.enterMethod(context)::close;
         try {
@@ -120,8 +120,9 @@ public record OwnBranches(
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
-        Function<OwnMember, Optional<BranchMember>> forCommit =
-                parallelPrepare && leaderMustSendPrepare(context) ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
+        Function<OwnMember, Optional<BranchMember>> forCommit = parallelPrepare && leaderMustSendPrepare(context)
+                ? OwnMember::leaveToLeader
+                : OwnMember::prepareForCommit;
         return Interrupts.postponed(() -> units.participants().all().stream()
                 .flatMap(participant -> forCommit.apply(participant.memberIn(context)).stream())
                 .toList());

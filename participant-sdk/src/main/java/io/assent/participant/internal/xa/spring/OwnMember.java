@@ -147,8 +147,8 @@ record OwnMember(
     /** Returns the initiator's own branch without a vote, so that the leader sends it PREPARE. Empty if there is none. */
     Optional<BranchMember> leaveToLeader() {
         return context.idIfBegun()
-                .flatMap(transaction -> recorded()
-                        .map(member -> ensureRecoverable(transaction) ? member : member.withVote(Vote.NO)));
+                .flatMap(transaction ->
+                        recorded().map(member -> ensureRecoverable(transaction) ? member : member.withVote(Vote.NO)));
     }
 
     /**

@@ -99,7 +99,9 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     private boolean isThreadUninvolved() {
-        return units.position() == WorkPosition.NO_TRANSACTION && independent.isEmpty() && !EnclosingTransaction.exists();
+        return units.position() == WorkPosition.NO_TRANSACTION
+                && independent.isEmpty()
+                && !EnclosingTransaction.exists();
     }
 
     private void synchronize(

@@ -29,7 +29,8 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
             case BRANCH_HAS_WORK ->
                 context != null
                         && participant().flatMap(each -> each.workIn(context)).isPresent();
-            case BRANCH_HAS_UNIT_ON_THREAD -> participant().flatMap(units::unitOf).isPresent();
+            case BRANCH_HAS_UNIT_ON_THREAD ->
+                participant().flatMap(units::unitOf).isPresent();
             case BRANCH_IS_JOINABLE ->
                 participant().flatMap(units::activeUnitOf).isPresent();
             case UNIT_IS_OF_OTHER_PARTICIPANT ->

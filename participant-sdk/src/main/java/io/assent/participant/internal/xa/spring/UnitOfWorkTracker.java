@@ -274,7 +274,9 @@ public final class UnitOfWorkTracker {
      * the manager releases the connection, but a manager may keep that after the transaction.
      */
     void endCompletedUnit() {
-        innermost().filter(unit -> unit.isCompleted() && !unit.isOfBranchMethod()).ifPresent(this::end);
+        innermost()
+                .filter(unit -> unit.isCompleted() && !unit.isOfBranchMethod())
+                .ifPresent(this::end);
     }
 
     /** Keeps a callback until the outcome is known. The thread must be {@linkplain WorkPosition#IN_UNIT in a unit}. */

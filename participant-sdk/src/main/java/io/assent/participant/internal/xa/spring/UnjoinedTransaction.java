@@ -48,8 +48,9 @@ final class UnjoinedTransaction implements TransactionSynchronization {
 
     /** Returns the error for a transaction of this manager that may have written without the SDK's knowledge. */
     static WorkOutsideBranchException unobservable(String managerName) {
-        return new WorkOutsideBranchException("A transaction of \"" + managerName + "\" would commit outside the branch, and"
-                + " the SDK cannot see whether it writes. Make it read-only" + ErrorMessages.INDEPENDENT_WORK_HINT);
+        return new WorkOutsideBranchException("A transaction of \"" + managerName
+                + "\" would commit outside the branch, and" + " the SDK cannot see whether it writes. Make it read-only"
+                + ErrorMessages.INDEPENDENT_WORK_HINT);
     }
 
     @Override

@@ -158,7 +158,12 @@ public final class XaParticipant {
         boolean firstUnit = earlier == null;
         boolean countsAsCall = context.isInitiated() || firstUnit;
         LiveBranch.WorkRequest request = new LiveBranch.WorkRequest(
-                expectedToken(member, earlier), countsAsCall, !readOnly, context.isInitiated(), isolation, context.deadline());
+                expectedToken(member, earlier),
+                countsAsCall,
+                !readOnly,
+                context.isInitiated(),
+                isolation,
+                context.deadline());
         member.recordUnit(beginIn(transaction, request, unit, member));
         if (firstUnit && member.isAskedForEarlyVote()) {
             ContextState.of(context).beforeAnswer(() -> {
