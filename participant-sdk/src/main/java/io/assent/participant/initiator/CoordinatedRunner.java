@@ -61,6 +61,7 @@ record CoordinatedRunner(
                             .map(id -> " (transaction " + id + ")")
                             .orElse(""));
         }
+        InitiatorLog.joined(settings, existing);
         return join(existing, settings, work);
     }
 
@@ -126,12 +127,17 @@ record CoordinatedRunner(
     }
 
     private TransactionContext contextThatBeginsOnFirstUse(TransactionSettings settings) {
-        return newContext(settings, () -> coordinators.begin(beginRequest(settings), Deadline.in(settings.timeout())));
+        return newContext(settings, () -> {
+            TransactionId id = coordinators.begin(beginRequest(settings), Deadline.in(settings.timeout()));
+            InitiatorLog.began(settings, id);
+            return id;
+        });
     }
 
     /** Begins the transaction before the work, because the work must not run if the key has already committed. */
     private TransactionContext beginWithKey(TransactionSettings settings, IdempotencyKey key) {
         TransactionId id = new KeyedTransactions(coordinators).begin(beginRequest(settings), key, settings.timeout());
+        InitiatorLog.began(settings, id);
         TransactionContext context = newContext(settings, () -> id);
         TransactionId unused = context.id(); // Starts the timeout, which thus excludes any wait for a duplicate.
         return context;

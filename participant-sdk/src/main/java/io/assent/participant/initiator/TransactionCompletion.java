@@ -196,6 +196,7 @@ final class TransactionCompletion {
 
     /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
     void afterCompletion() {
+        InitiatorLog.ended(context, status);
         CompletionCallbacks.run(
                 sorted(state.synchronizations()), status, context.idIfBegun().orElse(null));
     }
@@ -216,6 +217,7 @@ final class TransactionCompletion {
 
     private void commit(TransactionId transaction) {
         Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
+        InitiatorLog.requestingCommit(context);
         outcomeRequested = true;
         try {
             TransactionView committed =
@@ -255,6 +257,7 @@ final class TransactionCompletion {
     }
 
     private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {
+        InitiatorLog.requestingAbort(context);
         try {
             return coordinators.abort(
                     transaction,
@@ -304,6 +307,7 @@ final class TransactionCompletion {
 
     /** Returns the outcome, or null if the request has failed. */
     private @Nullable Outcome requestAbort(TransactionId transaction, String message) {
+        InitiatorLog.requestingAbort(context);
         try {
             return observe(
                     "abort",

@@ -3,6 +3,8 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAlreadyCommittedException;
 import io.assent.participant.TransactionContext;
@@ -24,9 +26,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.assertj.AssertableWebApplicationContext;
 import org.springframework.boot.test.context.runner.ContextConsumer;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests that work with an idempotency key commits at most once. */
 @SystemTest
@@ -93,6 +99,22 @@ class IdempotencyTest {
             orders.pay("7", runs::incrementAndGet);
             assertThat(runs).hasValue(1);
         });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void debugLogDoesNotRevealTheKey(CapturedOutput log) {
+        Logger sdk = (Logger) LoggerFactory.getLogger("io.assent.participant");
+        with(application -> {
+            sdk.setLevel(Level.DEBUG);
+            try {
+                application.getBean(Orders.class).pay("private-key", runs::incrementAndGet);
+            } finally {
+                sdk.setLevel(null);
+            }
+        });
+
+        assertThat(log.getAll()).contains("Began a distributed transaction").doesNotContain("private-key");
     }
 
     @Test
