@@ -8,6 +8,7 @@ import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
@@ -85,6 +86,19 @@ class ParallelPrepareTest {
             order(service, earlyVote);
 
             assertThat(application.getBean(RecordingCoordinator.class).ownVote).isEqualTo(ownVote);
+            assertThat(service.items()).containsExactly("first", "second");
+        });
+    }
+
+    @Test
+    void instanceThatShutsDownPreparesItsOwnBranch() {
+        service(true).run(application -> {
+            JdbcService service = JdbcService.of(application);
+            application.getBean(BranchDrain.class).stop();
+
+            order(service, null);
+
+            assertThat(application.getBean(RecordingCoordinator.class).ownVote).isEqualTo(Vote.YES);
             assertThat(service.items()).containsExactly("first", "second");
         });
     }

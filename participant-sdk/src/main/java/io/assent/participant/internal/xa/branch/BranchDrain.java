@@ -77,6 +77,11 @@ public final class BranchDrain extends PhasedLifecycle {
         accepted.remove(call);
     }
 
+    /** Returns whether the shutdown has begun, so that the web server may stop before a new branch is decided. */
+    public boolean hasBegun() {
+        return firstStepBegun;
+    }
+
     /** Returns whether the transaction may open a branch here. */
     public boolean admits(TransactionContext context) {
         if (!firstStepBegun) {

@@ -120,9 +120,9 @@ public record OwnBranches(
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
-        Function<OwnMember, Optional<BranchMember>> forCommit = parallelPrepare && leaderMustSendPrepare(context)
-                ? OwnMember::leaveToLeader
-                : OwnMember::prepareForCommit;
+        boolean leftToLeader = parallelPrepare && leaderMustSendPrepare(context) && !isShuttingDown();
+        Function<OwnMember, Optional<BranchMember>> forCommit =
+                leftToLeader ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
         return Interrupts.postponed(() -> units.participants().all().stream()
                 .flatMap(participant -> forCommit.apply(participant.memberIn(context)).stream())
                 .toList());
@@ -131,6 +131,12 @@ public record OwnBranches(
     /** Returns whether a called service has yet to vote. If none has to, preparing here saves a round of messages. */
     private static boolean leaderMustSendPrepare(TransactionContext context) {
         return ContextState.of(context).commitMembers().stream().anyMatch(member -> member.vote() == null);
+    }
+
+    /** During a shutdown, the web server may refuse the leader's PREPARE, which would abort a running request. */
+    private boolean isShuttingDown() {
+        return units.participants().all().stream()
+                .anyMatch(participant -> participant.drain().hasBegun());
     }
 
     /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */
