@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,11 +62,15 @@ class RouterEntriesTest {
 
     /** Takes its connections from the primary's pool. */
     private static DataSource tenant(DataSource pool, String schema) {
+        return tenant(pool, () -> schema);
+    }
+
+    private static DataSource tenant(DataSource pool, Supplier<String> schema) {
         return new DelegatingDataSource(pool) {
             @Override
             public Connection getConnection() throws SQLException {
                 Connection connection = super.getConnection();
-                connection.setSchema(schema);
+                connection.setSchema(schema.get());
                 return connection;
             }
         };
@@ -148,6 +154,31 @@ class RouterEntriesTest {
 
             taken.forEach(JdbcUtils::closeConnection);
             assertThat(service.items()).containsExactly("logged", "plain");
+        });
+    }
+
+    @Test
+    void entryThatHasOnceSelectedTheConnectionsTenantIsCheckedAgain() {
+        String master = DatabaseServer.postgres().newDatabase();
+        connect(master + "?currentSchema=south").execute("CREATE SCHEMA south;" + ITEMS);
+
+        spring(master, master).withPropertyValues(RESET).run(application -> {
+            AbstractRoutingDataSource router = application.getBean(AbstractRoutingDataSource.class);
+            DataSource pool = application.getBean("master", DataSource.class);
+            AtomicReference<String> schema = new AtomicReference<>("public");
+            router.setTargetDataSources(
+                    Map.of("master", pool, "south", tenant(pool, "south"), "tenant", tenant(pool, schema::get)));
+            router.initialize();
+            JdbcService service = JdbcService.of(application);
+
+            service.inBranch(() -> on("tenant", () -> service.insert("public")));
+            schema.set("south");
+            service.distributed(
+                    () -> on("south", () -> service.branch(() -> on("tenant", () -> service.insert("south")))));
+
+            assertThatThrownBy(() -> service.inBranch(() -> on("tenant", () -> service.insert("rejected"))))
+                    .hasStackTraceContaining("propagation = NOT_SUPPORTED");
+            assertThat(service.items()).containsExactly("public");
         });
     }
 

@@ -10,7 +10,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.Map;
-import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
@@ -32,14 +31,14 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  */
 final class TenantProbe {
 
-    /** The number of tenants that are remembered for an entry that selects a different one for each request. */
-    private static final int MAX_TENANTS = 1_000;
-
     private final XaPool sessions;
     private final UnitOfWorkTracker units;
 
-    /** The tenants that each entry has selected in earlier probes. */
-    private final Map<DataSource, Set<String>> seenTenants = Collections.synchronizedMap(new WeakHashMap<>());
+    /**
+     * The tenant that each entry has selected in its last probe. An entry may select one for each request, so remembering
+     * all of them would soon let it pass with any tenant.
+     */
+    private final Map<DataSource, String> lastTenants = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The threads that are opening a connection through an entry. */
     private final Map<Thread, Loan> loans = new ConcurrentHashMap<>();
@@ -80,15 +79,11 @@ final class TenantProbe {
             return true; // Only a wrapper selects a tenant.
         }
         String actual = tenantOf(connection);
-        Set<String> seen = seenTenants.computeIfAbsent(selected, any -> ConcurrentHashMap.newKeySet());
-        if (seen.contains(actual)) {
+        if (actual.equals(lastTenants.get(selected))) {
             return true;
         }
         String wanted = probe(selected);
-        if (seen.size() >= MAX_TENANTS) {
-            seen.clear();
-        }
-        seen.add(wanted);
+        lastTenants.put(selected, wanted);
         return wanted.equals(actual);
     }
 
