@@ -36,6 +36,8 @@ public final class ForwardingSubclass<T extends InterceptedConnection> {
     private ForwardingSubclass(Class<T> type, Callback forward) {
         Enhancer enhancer = new Enhancer();
         enhancer.setSuperclass(type);
+        // Applications wrap a connection in a JDK proxy of getClass().getInterfaces(), which omits inherited ones.
+        enhancer.setInterfaces(new Class<?>[] {Connection.class});
         enhancer.setUseFactory(false);
         enhancer.setCallbackTypes(new Class<?>[] {forward.getClass(), MethodInterceptor.class, NoOp.class});
         enhancer.setCallbackFilter(ForwardingSubclass::callbackOf);

@@ -109,6 +109,12 @@ class ConnectionForwardingTest {
     }
 
     @Test
+    void connectionsOwnClassDeclaresTheInterface() throws SQLException {
+        assertThat(routed.getClass().getInterfaces()).containsExactly(Connection.class);
+        assertThat(session.open(null).getClass().getInterfaces()).containsExactly(Connection.class);
+    }
+
+    @Test
     void handleOfABranchForwardsDefaultMethodsUntilItsSessionEnds() throws SQLException {
         Connection handle = session.open(null);
         handle.beginRequest();
