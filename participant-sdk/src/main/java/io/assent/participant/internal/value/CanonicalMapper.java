@@ -25,8 +25,8 @@ import tools.jackson.databind.ser.std.StdSerializer;
 
 /**
  * The mappers that write equal values as equal text, which {@link ValueHashes} then hashes. They sort sets. They omit
- * computed properties, which may depend on the time, and null properties, which another release may lack. Nothing reads
- * their JSON back.
+ * computed properties, which may depend on the time, and null properties, which another release may lack. Only the JSON
+ * of {@link #READABLE} is read back.
  */
 final class CanonicalMapper {
 
@@ -44,6 +44,13 @@ final class CanonicalMapper {
 
     /** Writes times in full, and only the properties that JSON can set. */
     static final JsonMapper SETTABLE_PROPERTIES = create(WITHOUT_PATTERNS, new OnlySettable());
+
+    /** Calls only the getters that {@link #EXACT_TIMES} calls, but keeps sets and nulls, so that its JSON can be read. */
+    static final JsonMapper READABLE = ReadOnceMapper.INSTANCE
+            .rebuild()
+            .annotationIntrospector(WITHOUT_PATTERNS)
+            .addModule(new SimpleModule("readable").setSerializerModifier(new OnlyFields()))
+            .build();
 
     /**
      * Writes each element of a set without regard to the object IDs that are already assigned, as release 0.0.9 did. If the

@@ -94,7 +94,7 @@ final class FieldDigest {
     private List<String> fieldsOf(Object value) {
         List<String> fields = new ArrayList<>();
         List<Field> state = StateFields.of(value.getClass());
-        noteSkippedFields(value.getClass(), state);
+        noteSkippedFields(value, state);
         for (Field field : state) {
             Object content = ReflectionUtils.getField(field, value);
             boolean unset = content == null || (field.getType().isPrimitive() && DEFAULTS.contains(content.toString()));
@@ -105,12 +105,14 @@ final class FieldDigest {
         return sorted(fields);
     }
 
-    private void noteSkippedFields(Class<?> type, List<Field> hashed) {
+    /** The fields of a superclass such as {@code Date} count as skipped. Those of the JDK's containers hold the elements. */
+    private void noteSkippedFields(Object value, List<Field> hashed) {
+        boolean container = value instanceof Collection || value instanceof Map;
         ReflectionUtils.doWithFields(
-                type,
+                value.getClass(),
                 field -> skippedField = true,
                 field -> !Modifier.isStatic(field.getModifiers())
-                        && StateFields.isOpen(field.getDeclaringClass())
+                        && (!container || StateFields.isOpen(field.getDeclaringClass()))
                         && !hashed.contains(field));
     }
 

@@ -149,7 +149,18 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     /** Does the same for a value that is only compared with another, and so may lack its write-only properties. */
     public Optional<String> writeIfComparable(@Nullable Object value) {
-        return writeIfRestorable(value, () -> DeepComparison.withoutWriteOnly(JsonCodec::isSameNumber));
+        return writeIfRestorable(value, JsonCodec::comparisonForRetries);
+    }
+
+    /** Returns whether a copy has all the data of the value that {@link #writeIfComparable} would require. */
+    boolean isComparableCopy(@Nullable Object value, @Nullable Object copy) {
+        return comparisonForRetries()
+                .findDifference(value, copy, type.getRawClass())
+                .isEmpty();
+    }
+
+    private static DeepComparison comparisonForRetries() {
+        return DeepComparison.withoutWriteOnly(JsonCodec::isSameNumber);
     }
 
     private Optional<String> writeIfRestorable(@Nullable Object value, Supplier<DeepComparison> comparison) {

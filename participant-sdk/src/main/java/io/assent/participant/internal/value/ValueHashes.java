@@ -1,6 +1,7 @@
 package io.assent.participant.internal.value;
 
 import io.assent.protocol.api.Sha256;
+import java.io.Writer;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
@@ -36,10 +37,26 @@ public record ValueHashes(JsonCodec codec, String salt) {
 
     private Optional<String> fieldsOf(@Nullable Object value) {
         try {
-            return codec.writeIfComparable(value).map(json -> FieldDigest.of(codec.read(json), codec.json()));
-        } catch (RuntimeException | StackOverflowError e) {
+            return codec.isReadableOnce(value) ? Optional.empty() : fieldsOfCopy(value);
+        } catch (RuntimeException | AssertionError | StackOverflowError e) {
             return Optional.empty(); // The application's own code cannot build a copy, and need not be able to.
         }
+    }
+
+    /**
+     * Hashes the fields of a copy, unless that differs from the value. The step has yet to receive the value, so its
+     * computed getters must not run: one could consume a stream, or cache a total that the step is about to change.
+     */
+    private Optional<String> fieldsOfCopy(@Nullable Object value) {
+        ObjectWriter writer = CanonicalMapper.READABLE.writerFor(codec.type());
+        String json = writer.writeValueAsString(value);
+        if (json.length() > JsonCodec.MAX_LENGTH) {
+            return Optional.empty(); // The comparison of two sets can take quadratic time.
+        }
+        Object copy = codec.read(json);
+        // Writing the value may have initialized lazy fields, and the copy needs them too.
+        writer.writeValue(Writer.nullWriter(), copy);
+        return codec.isComparableCopy(value, copy) ? Optional.of(FieldDigest.of(copy, codec.json())) : Optional.empty();
     }
 
     /** Returns whether the value has one of the hashes of this fingerprint. */

@@ -4,13 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonAnySetter;
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.ObjectIdGenerators;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.time.LocalDateTime;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Date;
 import java.util.HashMap;
@@ -187,6 +193,57 @@ class ValueHashesTest {
                 .isFalse();
         assertThat(isRetry(new Amount().setCents(10), new Amount().setCents(99)))
                 .isFalse();
+    }
+
+    record Upload(String name, InputStream content) {
+        public String getText() throws IOException {
+            return new String(content.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    static class Cart {
+        public List<Integer> prices = new ArrayList<>(List.of(10));
+        private transient int total;
+
+        public int getTotal() {
+            if (total == 0) {
+                total = prices.stream().mapToInt(Integer::intValue).sum();
+            }
+            return total;
+        }
+    }
+
+    @Test
+    void computedGettersOfTheArgumentDoNotRun() throws IOException {
+        Upload upload = new Upload("a", new ByteArrayInputStream("hello".getBytes(StandardCharsets.UTF_8)));
+        Cart cart = new Cart();
+
+        assertThat(hashesOf(upload).fingerprint(upload)).hasSize(1);
+        assertThat(hashesOf(cart).fingerprint(cart)).hasSize(2);
+        cart.prices.add(5);
+
+        assertThat(upload.getText()).isEqualTo("hello");
+        assertThat(cart.getTotal()).isEqualTo(15);
+    }
+
+    @SuppressWarnings("JavaUtilDate") // Applications still pass such arguments.
+    static class Day extends Date {
+        private static final long serialVersionUID = 1;
+
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        Day(Date at) {
+            super(at.getTime());
+        }
+
+        static Day of(long millis) {
+            return new Day(new Date(millis));
+        }
+    }
+
+    @Test
+    void dataInASuperclassOfTheJdkCounts() {
+        assertThat(isRetry(Day.of(0), Day.of(0))).isTrue();
+        assertThat(isRetry(Day.of(0), Day.of(86_400_000))).isFalse();
     }
 
     record Loose(Collection<String> tags, Map<String, Object> details) {}
