@@ -62,17 +62,14 @@ public final class BranchDrain extends PhasedLifecycle {
     }
 
     /**
-     * Lets a call open a branch, and makes the shutdown wait for it until {@link #release}.
-     *
-     * @return false if the shutdown has begun. The call is registered even then, and the caller decides whether to
-     *     serve it
+     * Lets a call open a branch, and makes the shutdown wait for it until {@link #release}. The caller then asks {@link
+     * #hasBegun}, and decides whether to serve the call.
      */
-    public boolean accept(TransactionContext call) {
+    public void register(TransactionContext call) {
         accepted.add(call);
-        return !firstStepBegun;
     }
 
-    /** Ends the effect of {@link #accept}. */
+    /** Ends the effect of {@link #register}. */
     public void release(TransactionContext call) {
         accepted.remove(call);
     }

@@ -47,17 +47,21 @@ public record OwnBranches(
         if (!holdsBranch) {
             all.forEach(participant -> participant.rejectIfHeldElsewhere(context));
         }
+        // The call registers first, so a shutdown either waits for it or has begun before the check below.
+        all.forEach(participant -> participant.drain().register(context));
+        Scope registration =
+                () -> all.forEach(participant -> participant.drain().release(context));
         // An instance that is shutting down still serves the calls of a transaction whose branch it holds.
-        boolean serving = true;
-        for (XaParticipant participant : all) {
-            serving &= participant.drain().accept(context);
+        if (holdsBranch || !isShuttingDown()) {
+            return Optional.of(registration);
         }
-        Scope accepted = () -> all.forEach(participant -> participant.drain().release(context));
-        if (serving || holdsBranch) {
-            return Optional.of(accepted);
-        }
-        accepted.close();
+        registration.close();
         return Optional.empty();
+    }
+
+    private boolean isShuttingDown() {
+        return units.participants().all().stream()
+                .anyMatch(participant -> participant.drain().hasBegun());
     }
 
     @Override
@@ -120,6 +124,7 @@ public record OwnBranches(
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
+        // During a shutdown, the web server may refuse the leader's PREPARE, which would abort a running request.
         boolean leftToLeader = parallelPrepare && leaderMustSendPrepare(context) && !isShuttingDown();
         Function<OwnMember, Optional<BranchMember>> forCommit =
                 leftToLeader ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
@@ -131,12 +136,6 @@ public record OwnBranches(
     /** Returns whether a called service has yet to vote. If none has to, preparing here saves a round of messages. */
     private static boolean leaderMustSendPrepare(TransactionContext context) {
         return ContextState.of(context).commitMembers().stream().anyMatch(member -> member.vote() == null);
-    }
-
-    /** During a shutdown, the web server may refuse the leader's PREPARE, which would abort a running request. */
-    private boolean isShuttingDown() {
-        return units.participants().all().stream()
-                .anyMatch(participant -> participant.drain().hasBegun());
     }
 
     /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */
