@@ -62,6 +62,10 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
         return caches;
     }
 
+    /**
+     * Fails if an unprotected cache has taken the place of a listed one. Either it has a listed name, or the resolver
+     * has returned fewer protected caches than the annotation has listed names.
+     */
     private void requireNoReplacement(
             CacheOperationInvocationContext<?> invocation, Collection<? extends Cache> caches) {
         long listedInAnnotation = invocation.getOperation().getCacheNames().stream()
@@ -77,7 +81,8 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
             return;
         }
         boolean replacedUnderSameName = unprotected.stream().anyMatch(names::contains);
-        boolean replacedUnderOtherName = caches.size() - unprotected.size() < listedInAnnotation;
+        int accepted = caches.size() - unprotected.size();
+        boolean replacedUnderOtherName = accepted < listedInAnnotation;
         if (replacedUnderSameName || replacedUnderOtherName) {
             throw new IllegalStateException(
                     "The method " + invocation.getMethod().getName()

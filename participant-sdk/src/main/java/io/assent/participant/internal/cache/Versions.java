@@ -54,17 +54,26 @@ record Versions(Cache cache, CacheProvider provider) {
         if (provider.location().isPresent()) {
             removeUnverified(text);
         } else if (text != null) {
-            String version = find(text);
-            removeUnverified(text);
-            if (version != null) {
-                awaitRemoval(text, version);
-            }
+            evictAndVerify(text);
         } else {
-            String probe = newProbe();
-            String version = obtain(probe);
-            removeUnverified(null);
-            awaitRemoval(probe, version);
+            clearAndVerify();
         }
+    }
+
+    private void evictAndVerify(String text) {
+        String version = find(text);
+        removeUnverified(text);
+        if (version != null) {
+            awaitRemoval(text, version);
+        }
+    }
+
+    /** Spring's interface cannot list the entries, so a probe stands in for them. */
+    private void clearAndVerify() {
+        String probe = newProbe();
+        String version = obtain(probe);
+        removeUnverified(null);
+        awaitRemoval(probe, version);
     }
 
     private void removeUnverified(@Nullable String text) {
@@ -116,6 +125,11 @@ record Versions(Cache cache, CacheProvider provider) {
         if (location.isPresent()) {
             return thread.passes(other -> location.equals(other.provider.location()));
         }
+        return sharesProbesWith(thread);
+    }
+
+    /** Stores probes, and returns whether the other thread finds one, or this thread cannot find any either. */
+    private boolean sharesProbesWith(OtherThread thread) {
         boolean storesEntries = false;
         for (int attempt = 0; attempt < PROBE_ATTEMPTS; attempt++) {
             String probe = newProbe();
