@@ -17,7 +17,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
 
 /**
  * Exchanges batches with one coordinator. This class is thread-safe.
@@ -31,12 +30,9 @@ final class BatchChannel {
     /** The idle time after which a thread ends. */
     private static final long IDLE_SECONDS = 10;
 
-    /** How long a feature is suspended if an older coordinator, or a gateway in front of it, does not support it. */
-    private static final Duration UNSUPPORTED_RETRY_DELAY = Duration.ofMinutes(1);
-
     private final CoordinatorHttp http;
     private final URI url;
-    private final LongSupplier nanos;
+    private final BatchSupport support;
     private final BatchCollector collector = new BatchCollector();
     private final PendingAcknowledgements acknowledgements;
 
@@ -47,17 +43,10 @@ final class BatchChannel {
     private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
             BatchCollector.MAX_SENDERS + 1, BackgroundThreads.platform("assent-batches"));
 
-    private volatile long noBatchesUntil;
-    private volatile long noInlineCommitsUntil;
-    private volatile long noEnlistmentsUntil;
-
     BatchChannel(CoordinatorHttp http, URI coordinator, LongSupplier nanos) {
         this.http = http;
         this.url = URI.create(coordinator + ApiPaths.BATCH);
-        this.nanos = nanos;
-        this.noBatchesUntil = after(Duration.ZERO);
-        this.noInlineCommitsUntil = after(Duration.ZERO);
-        this.noEnlistmentsUntil = after(Duration.ZERO);
+        this.support = new BatchSupport(nanos);
         this.acknowledgements = new PendingAcknowledgements(nanos);
         threads.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
@@ -70,37 +59,62 @@ final class BatchChannel {
     /**
      * Sends a request in a batch if that has an advantage.
      *
+     * @param offered a local branch that may commit inside the response, or null
      * @param concurrent whether there are enough callers to collect a batch
-     * @return the response, or empty if the request must be sent individually
+     * @return the response, or empty if the caller must now send the request individually. That is safe whether or not
+     *     a batch has carried it, because every request may be sent twice
      */
     Optional<BatchAnswer> send(
             BatchRequest.Item item,
             LocalParticipants.@Nullable InlineCommit offered,
             boolean concurrent,
             Duration timeout) {
-        LocalParticipants.InlineCommit inline = hasPassed(noInlineCommitsUntil) ? offered : null;
-        boolean supported = hasPassed(noBatchesUntil) && (item.enlist() == null || hasPassed(noEnlistmentsUntil));
-        if (!supported || (inline == null && !concurrent)) {
+        if (!support.acceptsBatch(item)) {
             return Optional.empty();
         }
+        if (offered != null && support.acceptsInlineCommit()) {
+            return sendWithInlineCommit(item, offered, concurrent, timeout);
+        }
+        return concurrent ? sendBatched(item, timeout) : Optional.empty();
+    }
 
-        PendingRequest pending =
-                new PendingRequest(inline == null ? item : withOffer(item, inline), new CompletableFuture<>());
+    /** Queues a request for the next batch, and waits for its response. */
+    private Optional<BatchAnswer> sendBatched(BatchRequest.Item item, Duration timeout) {
+        PendingRequest pending = new PendingRequest(item, new CompletableFuture<>());
         Deadline until = Deadline.in(timeout);
-        Runnable abandon = submit(pending, concurrent);
+        Runnable abandon = enqueue(pending);
         try {
-            if (inline != null) {
-                CoordinatorHttp.await(
-                        CompletableFuture.anyOf(pending.interim(), pending.response()), until.left(), url.toString());
-                if (pending.interim().isDone() && !commit(inline, pending)) {
-                    return Optional.empty(); // The repeated request makes the leader deliver COMMIT and its reply.
-                }
-            }
-            return CoordinatorHttp.await(pending.response(), until.left(), url.toString());
+            return await(pending.response(), until);
         } catch (NoResponseException e) {
             abandon.run();
             throw e;
         }
+    }
+
+    /**
+     * Sends a commit request that offers an inline commit. If an interim line arrives, it commits the local branch
+     * before it waits for the final line.
+     */
+    private Optional<BatchAnswer> sendWithInlineCommit(
+            BatchRequest.Item item, LocalParticipants.InlineCommit inline, boolean concurrent, Duration timeout) {
+        PendingRequest pending = new PendingRequest(withOffer(item, inline), new CompletableFuture<>());
+        Deadline until = Deadline.in(timeout);
+        Runnable abandon = concurrent ? enqueue(pending) : post(List.of(pending), acknowledgements.take());
+        try {
+            await(CompletableFuture.anyOf(pending.interim(), pending.response()), until);
+            boolean toldToCommit = pending.interim().isDone();
+            if (toldToCommit && !commitAndAcknowledge(inline, pending)) {
+                return Optional.empty(); // The repeated request makes the leader deliver COMMIT and its reply.
+            }
+            return await(pending.response(), until);
+        } catch (NoResponseException e) {
+            abandon.run();
+            throw e;
+        }
+    }
+
+    private <T> T await(CompletableFuture<T> line, Deadline until) {
+        return CoordinatorHttp.await(line, until.left(), url.toString());
     }
 
     private static BatchRequest.Item withOffer(BatchRequest.Item item, LocalParticipants.InlineCommit inline) {
@@ -113,11 +127,8 @@ final class BatchChannel {
                 new BatchRequest.LocalBranch(inline.participant(), true));
     }
 
-    /** Queues a request or sends it alone, and returns the action that abandons it. */
-    private Runnable submit(PendingRequest pending, boolean concurrent) {
-        if (!concurrent) {
-            return post(List.of(pending), acknowledgements.take());
-        }
+    /** Queues a request for the next batch, and returns the action that abandons it. */
+    private Runnable enqueue(PendingRequest pending) {
         if (collector.add(pending)) {
             threads.execute(this::sendCollected);
         }
@@ -125,7 +136,7 @@ final class BatchChannel {
     }
 
     /** Commits the local branch and acknowledges that. Returns false if the branch has not confirmed its commit. */
-    private boolean commit(LocalParticipants.InlineCommit inline, PendingRequest pending) {
+    private boolean commitAndAcknowledge(LocalParticipants.InlineCommit inline, PendingRequest pending) {
         if (!inline.commit(pending.interim().join().horizon())) {
             return false;
         }
@@ -133,14 +144,6 @@ final class BatchChannel {
             scheduleAcknowledgements(PendingAcknowledgements.MAX_DELAY);
         }
         return true;
-    }
-
-    private long after(Duration delay) {
-        return nanos.getAsLong() + delay.toNanos();
-    }
-
-    private boolean hasPassed(long time) {
-        return nanos.getAsLong() - time >= 0;
     }
 
     private void scheduleAcknowledgements(Duration delay) {
@@ -191,26 +194,13 @@ final class BatchChannel {
             long since = System.nanoTime();
             CompletableFuture<?> body = http.post(url, json, head -> {
                 collector.recordRoundTrip(System.nanoTime() - since);
-                suspendIfUnsupported(head.statusCode(), requests);
+                support.suspendIfUnsupported(head.statusCode(), requests);
                 return reader.forStatus(head.statusCode());
             });
             return () -> body.cancel(false);
         } catch (RuntimeException e) {
             reader.end(e instanceof NoResponseException ? e.getCause() : e);
             return () -> {};
-        }
-    }
-
-    /** A coordinator rejects an enlistment as an unknown field up to release 0.0.6, and an inline commit up to 0.0.5. */
-    private void suspendIfUnsupported(int status, List<PendingRequest> requests) {
-        if (status == HttpStatus.NOT_FOUND.value()) {
-            noBatchesUntil = after(UNSUPPORTED_RETRY_DELAY);
-        } else if (status >= HttpStatus.BAD_REQUEST.value() && status < HttpStatus.TOO_MANY_REQUESTS.value()) {
-            if (requests.stream().anyMatch(request -> request.item().enlist() != null)) {
-                noEnlistmentsUntil = after(UNSUPPORTED_RETRY_DELAY);
-            } else {
-                noInlineCommitsUntil = after(UNSUPPORTED_RETRY_DELAY);
-            }
         }
     }
 }

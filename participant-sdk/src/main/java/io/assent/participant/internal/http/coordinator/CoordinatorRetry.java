@@ -123,12 +123,20 @@ final class CoordinatorRetry<T> {
             throw new IllegalStateException("The list of coordinators is empty");
         }
         recordAvailability(last, anyStillWorking);
+        updateUnreachableDeadline(anyReachable, deadlineIfUnreachable);
+        throw last;
+    }
+
+    /**
+     * Counts the {@code unreachableTimeout} from the start of the first round that has reached no coordinator. A round
+     * that reaches one ends the count.
+     */
+    private void updateUnreachableDeadline(boolean anyReachable, Deadline fromStartOfRound) {
         if (anyReachable) {
             unreachableDeadline = null;
         } else if (unreachableDeadline == null) {
-            unreachableDeadline = deadlineIfUnreachable;
+            unreachableDeadline = fromStartOfRound;
         }
-        throw last;
     }
 
     /**

@@ -46,28 +46,39 @@ final class NodeDiscovery {
      */
     Optional<ClusterView> refresh() {
         List<ClusterView> views = new ArrayList<>();
-        boolean configuredResponds = false;
-        for (URI node : coordinators.configured()) {
-            configuredResponds |= query(node, views);
-        }
+        boolean configuredResponds = queryAllConfigured(views);
         if (!configuredResponds) {
-            for (URI node : coordinators.inOrder(CoordinatorDirectory.ANY_GROUP)) {
-                if (!coordinators.configured().contains(node) && query(node, views)) {
-                    break;
-                }
-            }
+            queryDiscoveredUntilOneResponds(views);
         }
         if (!views.isEmpty()) {
             // The lists are merged, because a node that is joining or cut off may report an outdated one.
             coordinators.updateDiscovered(
                     views.stream().flatMap(view -> view.nodes().stream()).toList());
         }
-        if (configuredResponds || views.isEmpty()) {
-            warning = null;
-        } else {
+        boolean onlyDiscoveredRespond = !configuredResponds && !views.isEmpty();
+        if (onlyDiscoveredRespond) {
             warn(views.getFirst());
+        } else {
+            warning = null;
         }
         return views.stream().findFirst();
+    }
+
+    /** Adds the views of the configured nodes to the list, and returns whether any of them responded. */
+    private boolean queryAllConfigured(List<ClusterView> views) {
+        boolean anyResponds = false;
+        for (URI node : coordinators.configured()) {
+            anyResponds |= query(node, views);
+        }
+        return anyResponds;
+    }
+
+    private void queryDiscoveredUntilOneResponds(List<ClusterView> views) {
+        for (URI node : coordinators.inOrder(CoordinatorDirectory.ANY_GROUP)) {
+            if (!coordinators.configured().contains(node) && query(node, views)) {
+                return;
+            }
+        }
     }
 
     /** Adds a node's view to the list, and returns whether a coordinator responded, if only with a rejection. */
