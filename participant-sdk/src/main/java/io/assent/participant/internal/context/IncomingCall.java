@@ -26,7 +26,10 @@ public final class IncomingCall {
     private final Supplier<Optional<String>> firstParticipant;
     private volatile boolean query;
     private volatile @Nullable OptionalWork optionalWork;
+
+    /** Null unless the request is {@linkplain #markRequired required}. */
     private volatile @Nullable Consumer<Member> changesListener;
+
     private volatile @Nullable String rejection;
 
     /** The IDs of the participants in whose branches the request has worked or read. */
@@ -124,11 +127,18 @@ public final class IncomingCall {
 
     /**
      * Returns the branches whose changes the response may depend on. They must be enlisted, because the initiator could
-     * otherwise commit without them if the response, or its list of branches, is lost (rule L9).
+     * otherwise commit without them if the response, or its list of branches, is lost (rule L9). They are:
+     *
+     * <ul>
+     *   <li>This service's branches that had changes when the request last {@linkplain #used used} them.
+     *   <li>Its listed branches without a recorded use, because nothing shows that they are unchanged.
+     *   <li>All branches of other services, unless every call of this request is confirmed as unchanged.
+     * </ul>
      *
      * @param own this service's branches that the response lists
      * @param reported the branches that other services have reported to this request
-     * @param reports how often those branches have been reported in all
+     * @param reports how often those branches have been reported in all, which reveals calls that {@link OutgoingCalls}
+     *     has not seen
      */
     public synchronized List<Member> branchesWithChanges(List<Member> own, List<Member> reported, int reports) {
         Map<String, Member> branches = new TreeMap<>(usedWithChanges);

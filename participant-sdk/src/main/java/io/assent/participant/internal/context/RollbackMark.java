@@ -51,6 +51,7 @@ public final class RollbackMark {
         joinedThreads.add(thread);
         return () -> {
             joinedThreads.remove(thread);
+            // The joined method may have called setDeliberately. Its reason stays, but the abort is unexpected.
             if (!wasDeliberate) {
                 deliberate = false;
             }

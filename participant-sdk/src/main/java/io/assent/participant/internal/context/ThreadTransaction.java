@@ -46,7 +46,7 @@ public final class ThreadTransaction {
 
     private ThreadTransaction() {}
 
-    /** Notes that a transaction has begun. */
+    /** Notes that a transaction has begun. It needs an entry only if it hides an ended one further down the stack. */
     public static void afterBegin(TransactionExecution transaction) {
         Entry outer = INNERMOST.get();
         if (outer != null && transaction.isNewTransaction()) {
@@ -64,7 +64,10 @@ public final class ThreadTransaction {
         }
     }
 
-    /** Notes that the final callbacks of a transaction have run. */
+    /**
+     * Notes that the final callbacks of a transaction have run, and pops the stack down to and including its lowest
+     * entry. It can have several: one from {@link #afterBegin}, and one from each callback of its {@link EndMarker}.
+     */
     public static void afterEnd(TransactionExecution transaction) {
         for (Entry entry = INNERMOST.get(); entry != null; entry = entry.outer()) {
             if (entry.transaction() == transaction) {

@@ -5,6 +5,7 @@ import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import java.sql.Connection;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.SQLSyntaxErrorException;
 import java.sql.Statement;
@@ -71,24 +72,27 @@ public final class EventTableCheck implements MethodInterceptor {
         }
     }
 
-    /**
-     * Returns a text that identifies the table of publications that the connection sees. That is usually its catalog and
-     * schema, from the metadata of an empty result. On PostgreSQL it is the table's object ID, because the driver does
-     * not report in which schema of the search path a query has found its table.
-     */
+    /** Returns a text that identifies the table of publications that the connection sees, or {@link #NO_TABLE}. */
     private static String identifyTable(Connection connection) throws SQLException {
         boolean postgres = connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
-        String query = postgres
-                ? "SELECT to_regclass('event_publication')::oid"
-                : "SELECT ID FROM EVENT_PUBLICATION WHERE 1 = 0";
-        try (Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery(query)) {
-            return result.next()
-                    ? Objects.requireNonNullElse(result.getString(1), NO_TABLE)
-                    : result.getMetaData().getCatalogName(1) + "."
-                            + result.getMetaData().getSchemaName(1);
+        try (Statement statement = connection.createStatement()) {
+            return postgres ? objectIdOfTable(statement) : catalogAndSchemaOfTable(statement);
         } catch (SQLSyntaxErrorException e) {
             return NO_TABLE;
+        }
+    }
+
+    /** PostgreSQL's driver does not report in which schema of the search path a query has found its table. */
+    private static String objectIdOfTable(Statement statement) throws SQLException {
+        try (ResultSet result = statement.executeQuery("SELECT to_regclass('event_publication')::oid")) {
+            return result.next() ? Objects.requireNonNullElse(result.getString(1), NO_TABLE) : NO_TABLE;
+        }
+    }
+
+    private static String catalogAndSchemaOfTable(Statement statement) throws SQLException {
+        try (ResultSet empty = statement.executeQuery("SELECT ID FROM EVENT_PUBLICATION WHERE 1 = 0")) {
+            ResultSetMetaData columns = empty.getMetaData();
+            return columns.getCatalogName(1) + "." + columns.getSchemaName(1);
         }
     }
 }

@@ -72,23 +72,35 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
             if (targetExists) {
                 FilePermissions.requireReplaceable(target, directory);
             }
-            String checksum = null;
-            if (content != null) {
-                createStagedFile(id, target, stagedFile);
-                try (FileChannel channel = FileChannel.open(stagedFile, StandardOpenOption.WRITE)) {
-                    if (targetExists) {
-                        FilePermissions.copy(target, stagedFile);
-                    }
-                    checksum = DurableFiles.write(channel, content.open(target), maxSize);
-                }
-            } else if (!targetExists) {
-                createStagedFile(id, target, stagedFile); // There is nothing to delete, so mark the deletion as done.
-            }
+            Staged staged = content == null
+                    ? stageDeletion(id, target, stagedFile, targetExists)
+                    : stageContent(id, target, stagedFile, targetExists, content);
             DurableFiles.sync(directory);
             DurableFiles.sync(parentOf(directory));
-            return new Staged(checksum);
+            return staged;
         } catch (IOException e) {
             throw failure("stage", change, e);
+        }
+    }
+
+    /** A deletion needs no staged file, unless there is nothing to delete. The file then marks it as done. */
+    private static Staged stageDeletion(UUID id, Path target, Path stagedFile, boolean targetExists)
+            throws IOException {
+        if (!targetExists) {
+            createStagedFile(id, target, stagedFile);
+        }
+        return new Staged(null);
+    }
+
+    private Staged stageContent(UUID id, Path target, Path stagedFile, boolean targetExists, ContentSource content)
+            throws IOException {
+        createStagedFile(id, target, stagedFile);
+        // The file is opened first, because the target's permissions may not allow writing.
+        try (FileChannel channel = FileChannel.open(stagedFile, StandardOpenOption.WRITE)) {
+            if (targetExists) {
+                FilePermissions.copy(target, stagedFile);
+            }
+            return new Staged(DurableFiles.write(channel, content.open(target), maxSize));
         }
     }
 

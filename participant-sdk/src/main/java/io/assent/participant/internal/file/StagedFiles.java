@@ -60,14 +60,15 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void write(String path, InputStream content) {
-        stage(path, target -> requireUnconsumed(content));
+        stage(path, target -> takeContent(content));
     }
 
     /**
-     * Returns the content, unless it is empty only because it has been read before. A retried transaction passes the
-     * same stream again, and would otherwise commit an empty file.
+     * Returns the stream that a write must read, and remembers the given one as consumed if it has content. Fails if it
+     * is empty only because it has been read before. A retried transaction passes the same stream again, and would
+     * otherwise commit an empty file.
      */
-    private InputStream requireUnconsumed(InputStream content) throws IOException {
+    private InputStream takeContent(InputStream content) throws IOException {
         PushbackInputStream checked = new PushbackInputStream(content);
         int first = checked.read();
         if (first >= 0) {
@@ -128,7 +129,7 @@ public final class StagedFiles implements TransactionalFiles {
     public void move(String source, String target) {
         Path file = root.resolve(source);
         runLocked(target, (id, change) -> {
-            stageDeletion(source);
+            stageDeletionOfSource(source);
             try (InputStream content = Files.newInputStream(file)) {
                 return changes.stage(id, change, unused -> content);
             } catch (IOException | RuntimeException e) {
@@ -150,7 +151,8 @@ public final class StagedFiles implements TransactionalFiles {
         runLocked(path, (id, change) -> changes.stage(id, change, content));
     }
 
-    private void stageDeletion(String path) {
+    /** Unlike {@link #delete}, this accepts a file that has changed, because a move copies its current content. */
+    private void stageDeletionOfSource(String path) {
         runLocked(path, (id, change) -> changes.stage(id, change, null));
     }
 

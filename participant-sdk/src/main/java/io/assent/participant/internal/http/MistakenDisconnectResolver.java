@@ -51,7 +51,8 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
         if (view != null && !begun) {
             return view;
         }
-        // An application's filter may catch the exception and pass it to Spring's resolver again.
+        // An application's filter may catch the exception and pass it to Spring's resolver again. That resolver would
+        // discard it and leave the status at 200.
         response.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
         throw failure instanceof RuntimeException unchecked ? unchecked : new UndeclaredThrowableException(failure);
     }

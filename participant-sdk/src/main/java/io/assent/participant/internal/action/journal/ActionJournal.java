@@ -147,7 +147,7 @@ public class ActionJournal {
         String insert = "INSERT INTO " + intents
                 + " (transaction_id, action_id, handler_name, argument_json, created_at, next_attempt_at, lock_key)"
                 + " VALUES (?, ?, ?, ?, " + NUMBER + ", " + NUMBER + ", NULLIF(?, ''))";
-        requireActiveBranch(branch, intent);
+        ensureBranchRow(branch, intent);
         write("record the action \"" + intent.handler() + "\"", connection -> {
             dialect.insert(
                     connection,
@@ -167,9 +167,9 @@ public class ActionJournal {
     /**
      * Ensures that the branch has inserted its own row, which it may defer until it is needed. {@link #hasBranchEnded}
      * tests the lock on that row. Without the row, a running branch would count as ended, and its action would be
-     * cancelled.
+     * cancelled. Fails if the branch no longer accepts work.
      */
-    private static void requireActiveBranch(BranchAccess branch, Intent intent) {
+    private static void ensureBranchRow(BranchAccess branch, Intent intent) {
         try (Connection connection = ((BranchSession) branch).open(null)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
             XaSession unused = XaSession.of(connection); // Inserts the row if it is still deferred.
