@@ -77,10 +77,7 @@ final class BranchFactReader {
             Optional<List<Member>> preCommitRecord =
                     transaction.protocol().preCommits() ? database.records().known(transaction) : Optional.empty();
             if (prepared) {
-                // A prepare of another process needs no wait. Only the instance that has prepared a branch votes YES
-                // for it, and a Node.js or Python client reports its call only after a confirmed prepare.
-                awaitReplicationIf(prepareUnconfirmed || preCommitRecord.isPresent());
-                return storedState(preCommitRecord.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, preCommitRecord);
+                return confirmedPreparedState(preCommitRecord);
             }
             Optional<RecordedOutcome> row = database.records().row(transaction);
             if (row.isPresent()) {
@@ -96,6 +93,19 @@ final class BranchFactReader {
             LOG.warn("Failed to read the stored state of a branch: transaction={}", transaction, e);
             return FactsRead.of(Facts.UNREADABLE);
         }
+    }
+
+    /**
+     * Returns the state of a branch that is listed as prepared, once a failover cannot lose that state.
+     *
+     * <p>A pre-commit record always needs a wait, because this class does not know whether its write was confirmed. A
+     * prepare of another process needs none. Only the instance that has prepared a branch votes YES for it, and a
+     * Node.js or Python client reports its call only after a confirmed prepare.
+     */
+    private FactsRead confirmedPreparedState(Optional<List<Member>> preCommitRecord) throws SQLException {
+        boolean preCommitted = preCommitRecord.isPresent();
+        awaitReplicationIf(prepareUnconfirmed || preCommitted);
+        return storedState(preCommitted ? Facts.PRE_COMMITTED : Facts.PREPARED, preCommitRecord);
     }
 
     /** The wait covers all earlier writes, and so confirms the prepare too. */

@@ -66,6 +66,27 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /**
+     * The blocker at the end of a chain of waits.
+     *
+     * @param prepared its transaction if the database reports it as a prepared branch
+     */
+    private record Head(String session, @Nullable TransactionId prepared) {
+
+        /** Returns the heads of all chains that begin at these sessions. */
+        static List<Head> findAll(List<String> waiters, Map<String, List<BlockedSession>> waitsBySession) {
+            return heads(waiters, waitsBySession).stream()
+                    .map(lastWait -> new Head(lastWait.blocker(), lastWait.prepared()))
+                    .toList();
+        }
+
+        /** Returns the head's transaction, or null if it is neither prepared nor a branch of this instance. */
+        @Nullable
+        TransactionId transaction(Map<String, TransactionId> ownSessions) {
+            return prepared != null ? prepared : ownSessions.get(session);
+        }
+    }
+
+    /**
      * The heads for which a branch waits.
      *
      * @param transactions the heads whose transaction this instance knows
@@ -115,8 +136,7 @@ public final class DatabaseWaits implements WaitSource {
             if (!blockers.isEmpty()) {
                 observed.add(observation(sample, ObservedWait.Resource.LOCK, blockers));
             } else if (blockingOthers.contains(sample.permit().session())) {
-                // Another instance knows only the session of this blocker. The report adds its transaction.
-                observed.add(observation(sample, null, Blockers.NONE));
+                observed.add(onlyBlocksOthers(sample));
             }
         }
         return observed;
@@ -138,9 +158,7 @@ public final class DatabaseWaits implements WaitSource {
         List<String> others = waitsBySession.keySet().stream()
                 .filter(session -> !ownSessions.contains(session))
                 .toList();
-        return heads(others, waitsBySession).stream()
-                .map(BlockedSession::blocker)
-                .collect(Collectors.toSet());
+        return Head.findAll(others, waitsBySession).stream().map(Head::session).collect(Collectors.toSet());
     }
 
     private static Blockers blockersOf(
@@ -156,12 +174,13 @@ public final class DatabaseWaits implements WaitSource {
         if (outsideDatabase != null) {
             transactions.add(outsideDatabase);
         }
-        for (BlockedSession head : heads(session == null ? List.of() : List.of(session), waitsBySession)) {
-            TransactionId blocker = head.prepared() != null ? head.prepared() : ownSessions.get(head.blocker());
-            if (blocker != null) {
-                transactions.add(blocker);
+        List<String> waiters = session == null ? List.of() : List.of(session);
+        for (Head head : Head.findAll(waiters, waitsBySession)) {
+            TransactionId transaction = head.transaction(ownSessions);
+            if (transaction != null) {
+                transactions.add(transaction);
             } else {
-                sessions.add(head.blocker());
+                sessions.add(head.session());
             }
         }
         return new Blockers(transactions, sessions);
@@ -181,6 +200,14 @@ public final class DatabaseWaits implements WaitSource {
                 .filter(DatabaseWaits::isSlow)
                 .map(waiter -> observation(new Sample(waiter), ObservedWait.Resource.CONNECTION, blockers))
                 .toList();
+    }
+
+    /**
+     * Reports a branch that waits for nothing. An instance whose branch it blocks knows only its session, so this
+     * report supplies its transaction.
+     */
+    private Observation onlyBlocksOthers(Sample sample) {
+        return observation(sample, /* resource= */ null, Blockers.NONE);
     }
 
     private Observation observation(Sample sample, ObservedWait.@Nullable Resource resource, Blockers blockers) {
@@ -242,7 +269,7 @@ public final class DatabaseWaits implements WaitSource {
         }
     }
 
-    /** Follows the waits of the sessions to the blockers that do not wait in this database. */
+    /** Follows the waits of the sessions, and returns the last wait of each chain. Its blocker is the chain's head. */
     public static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> waitsBySession) {
         List<BlockedSession> heads = new ArrayList<>();
         Set<String> visited = new HashSet<>(sessions);

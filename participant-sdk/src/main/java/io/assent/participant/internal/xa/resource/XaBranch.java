@@ -80,28 +80,36 @@ final class XaBranch implements ResourceBranch {
         heldSession.useSdkTimeout();
         Optional<Obstacle> obstacle = insertRow(opening);
         unitDeadline = opening.until();
-        BorrowedSession held = heldSession.current();
-        if (held != null) {
-            held.session().networkTimeout().allowUntil(unitDeadline);
-            if (opening.open()) {
-                boolean declared = opening.isolation() != Isolation.DEFAULT;
-                held.session().isolationControl().begin(restarter, declared);
-            }
-        }
+        prepareSessionForUnit(opening);
         return obstacle;
     }
 
+    /** Lets the unit's statements wait until its deadline, and starts to control a new branch's isolation level. */
+    private void prepareSessionForUnit(Opening opening) {
+        BorrowedSession held = heldSession.current();
+        if (held == null) {
+            return; // A failed insert or the deadline has rolled the branch back.
+        }
+        held.session().networkTimeout().allowUntil(unitDeadline);
+        if (opening.open()) {
+            boolean declared = opening.isolation() != Isolation.DEFAULT;
+            held.session().isolationControl().begin(restarter, declared);
+        }
+    }
+
+    /** Inserts the branch row if that is needed and missing. A new branch that cannot insert it is rolled back. */
     private Optional<Obstacle> insertRow(Opening opening) {
         // Read-only work needs no row, provided that the database can tell at the end that it has written nothing.
         boolean needsRow = opening.insertRow() || !database.dialect().knowsUncommittedChanges();
         if (!needsRow || heldSession.hasBranchRow()) {
             return Optional.empty();
         }
-        Optional<Obstacle> obstacle = opening.open()
+        boolean isNewBranch = opening.open();
+        Optional<Obstacle> obstacle = isNewBranch
                 ? database.records().insertInNewBranch(connection(), xid.transaction())
                 : database.records().insertInBranch(connection(), xid.transaction());
         heldSession.setHasBranchRow(obstacle.isEmpty());
-        if (obstacle.isPresent() && opening.open()) {
+        if (obstacle.isPresent() && isNewBranch) {
             rollBackLive();
         }
         if (obstacle.equals(Optional.of(Obstacle.FAILED))) {
@@ -398,9 +406,9 @@ final class XaBranch implements ResourceBranch {
     /**
      * Reads the branch's stored state. A session is still held at this point only after a failed prepare or commit.
      *
-     * <p>That session is closed first if closing it cannot harm a prepared branch. On H2, it is closed only if the
-     * database shows nothing or the connection is broken. The state is then read again, when the session can no longer
-     * change it.
+     * <p>That session could still change the state, so it is closed before the read. On H2, however, closing it would
+     * roll back a prepared branch (rule P8). There it is closed only if a first read shows nothing, or if the
+     * connection is already broken.
      */
     @Override
     public FactsRead readFacts() {
@@ -408,7 +416,8 @@ final class XaBranch implements ResourceBranch {
         if (held == null) {
             return factReader.read();
         }
-        if (database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
+        boolean closingRollsBackPrepared = database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION;
+        if (closingRollsBackPrepared) {
             FactsRead read = factReader.read();
             boolean absent = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
             if (!absent && held.session().isOpen()) {

@@ -235,7 +235,7 @@ public final class BranchRecordStore {
             });
         } catch (SQLException e) {
             if (dialect.isDuplicateKey(e)) {
-                return completeKnown(transaction, encode(members));
+                return addMissingMembers(transaction, encode(members));
             }
             warn("Failed to persist a pre-commit", transaction, e);
             return false;
@@ -257,8 +257,11 @@ public final class BranchRecordStore {
                 .toList();
     }
 
-    /** Adds the members to an existing record that has none, because an outcome lookup does not return them. */
-    private boolean completeKnown(TransactionId transaction, String members) {
+    /**
+     * Adds the members to an existing pre-commit record that lacks them, and returns whether the record is durable. It
+     * lacks them if it was written after an outcome lookup, which does not return them.
+     */
+    private boolean addMissingMembers(TransactionId transaction, String members) {
         try {
             transactions.run(connection -> Sql.execute(
                     connection,

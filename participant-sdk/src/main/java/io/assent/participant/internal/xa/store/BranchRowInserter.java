@@ -41,8 +41,8 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
     Optional<Obstacle> insert(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
             Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.LATER);
-            boolean conclusive = obstacle.isPresent() || seesLatest(branch);
-            return conclusive ? obstacle : checkHorizonOutside(transaction);
+            boolean mayHaveMissedHorizon = obstacle.isEmpty() && !seesLatest(branch);
+            return mayHaveMissedHorizon ? checkHorizonOutside(transaction) : obstacle;
         }
         table.insertBranchRow(branch, transaction);
         return seesLatest(branch) ? checkHorizon(branch, transaction) : checkHorizonOutside(transaction);
@@ -60,13 +60,21 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
             return insertPipelined(pipeline, branch, transaction, Timing.FIRST);
         }
         Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.TRIAL);
-        // This insert takes the snapshot, which shows any horizon that has freed the key. It needs no other connection.
-        JdbcCall firstInsert =
-                deferred(branch, transaction, same -> insertPipelined(pipeline, same, transaction, Timing.LATER));
-        // A rollback to a savepoint can remove the row, and keeps the snapshot, which may be old by then.
-        JdbcCall reinsert = deferred(branch, transaction, same -> insert(same, transaction));
-        XaSession.of(branch).deferRow(firstInsert, reinsert);
+        deferInsert(pipeline, branch, transaction);
         return obstacle;
+    }
+
+    /** Lets the session insert the row before its first query, and again if a rollback to a savepoint removes it. */
+    private void deferInsert(PipelinedInsert pipeline, Connection branch, TransactionId transaction)
+            throws SQLException {
+        // The first insert takes the snapshot, which shows any horizon that has freed the key. Its check can therefore
+        // run in the branch.
+        JdbcCall firstInsert = deferred(
+                branch, transaction, connection -> insertPipelined(pipeline, connection, transaction, Timing.LATER));
+        // A rollback to a savepoint keeps the snapshot, which may be old by then. A later insert therefore checks the
+        // horizon on another connection too.
+        JdbcCall reinsert = deferred(branch, transaction, connection -> insert(connection, transaction));
+        XaSession.of(branch).deferRow(firstInsert, reinsert);
     }
 
     /** Wraps an insert that runs as part of the application's statement, so that any obstacle fails that statement. */
