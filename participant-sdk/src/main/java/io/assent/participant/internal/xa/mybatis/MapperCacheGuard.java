@@ -19,6 +19,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Rejects MyBatis's mapper caches. MyBatis fills them when a unit of work ends, before the outcome is known, so later
  * transactions would build on aborted or obsolete values.
+ *
+ * <p>A session's local cache is allowed. In a distributed transaction, it is cleared before each statement that runs
+ * without a Spring transaction, because it could be stale.
  */
 @Intercepts({
     @Signature(
@@ -49,7 +52,7 @@ public final class MapperCacheGuard implements Interceptor {
         if (!configuration.isCacheEnabled()) {
             return;
         }
-        // Each cache is listed under its short and its qualified name.
+        // Each cache is listed under its short and its qualified name. The longest name is a qualified one.
         configuration.getCacheNames().stream()
                 .max(Comparator.comparingInt(String::length))
                 .ifPresent(cache -> {

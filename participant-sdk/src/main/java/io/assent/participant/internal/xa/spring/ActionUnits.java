@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.spring;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.xa.branch.LiveBranch;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.Work;
@@ -68,11 +69,11 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      * @throws IllegalTransactionStateException if the work could not be part of a writing branch
      */
     public @Nullable Object inWritingUnit(String action, Function<WritingUnit, @Nullable Object> work) {
-        requireWritingContext(action);
+        prepareThread(action);
         if (units.position() == WorkPosition.BETWEEN_UNITS) {
             return inNewUnit(action, units.participants().main().orElseThrow(), work);
         }
-        WritingUnit writing = requireWriting(action, units.active());
+        WritingUnit writing = enterWritingBranch(action, units.active());
         Object result = work.apply(writing);
         sealSavepointsOfOtherUnits(action, writing);
         return result;
@@ -93,22 +94,27 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
     /**
      * Runs the work once for each participant that may have changed data in this transaction, or for the main
      * participant if none has. Unlike {@link #inWritingUnit}, this also works in a request outside {@code @Branch}.
+     *
+     * <p>Even code under {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} can change a branch. Spring suspends only the
+     * transaction of the manager that the annotation names, so the connections of other databases stay bound to the
+     * thread. Under such an annotation, the work runs only in the changed units of those databases.
      */
     public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
         if (units.position().isSeparate()) {
             for (UnitOfWork unit : changedUnitsStillBound()) {
-                Object unused = work.apply(enterBranch(unit));
+                LiveBranch branch = unit.enterBranchIfNeeded();
+                Object unused = work.apply(describe(unit, branch));
             }
             return;
         }
-        TransactionContext context = requireWritingContext(action);
+        TransactionContext context = prepareThread(action);
         List<XaParticipant> participants = changedOrMainParticipants(context);
         Scope entered = units.enterMethod(context); // Lets a plain Spring transaction become a unit, even in a request.
         try (entered) {
             for (XaParticipant participant : participants) {
                 Optional<UnitOfWork> open = units.activeUnitOf(participant);
                 Object unused = open.isPresent()
-                        ? work.apply(requireWriting(action, open))
+                        ? work.apply(enterWritingBranch(action, open))
                         : inNewUnit(action, participant, work);
             }
         }
@@ -128,11 +134,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                 && (!units.position().isSeparate() || !changedUnitsStillBound().isEmpty());
     }
 
-    /**
-     * Returns the units with changes that this thread can still reach from {@code REQUIRES_NEW} or {@code
-     * NOT_SUPPORTED}. Spring suspends only the transaction of the manager that the annotation names, so the connections
-     * of other databases stay bound to the thread.
-     */
+    /** Returns the units with changes whose connection is still bound to this thread. */
     private List<UnitOfWork> changedUnitsStillBound() {
         return units.all().stream()
                 .filter(unit ->
@@ -140,7 +142,15 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                 .toList();
     }
 
-    private TransactionContext requireWritingContext(String action) {
+    /** Ends any completed unit, checks that the thread's work can be part of a branch, and returns its context. */
+    private TransactionContext prepareThread(String action) {
+        TransactionContext context = requireEnteredTransaction(action);
+        units.endCompletedUnit(); // Until it has ended, it determines the thread's position.
+        rejectIfIndependentOrReadOnly(action);
+        return context;
+    }
+
+    private TransactionContext requireEnteredTransaction(String action) {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
             throw rejection(
@@ -154,7 +164,10 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                     "on a thread that has no access to the branch",
                     "Run it on the thread that handles the request.");
         }
-        units.endCompletedUnit();
+        return context;
+    }
+
+    private void rejectIfIndependentOrReadOnly(String action) {
         if (units.position().isSeparate()) {
             throw rejection(
                     action,
@@ -164,23 +177,24 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw rejection(action, "in a read-only transaction", "Remove readOnly = true from its callers.");
         }
-        return context;
     }
 
-    private WritingUnit requireWriting(String action, Optional<UnitOfWork> candidate) {
-        return candidate
+    /** Lets a running unit enter its branch, and rejects the action if there is no such unit or no writing branch. */
+    private WritingUnit enterWritingBranch(String action, Optional<UnitOfWork> candidate) {
+        UnitOfWork running = candidate
                 .filter(unit -> unit.hasStarted() && !unit.isCompleted())
-                .filter(unit -> unit.branch().work().filter(Work::writing).isPresent())
-                .map(this::enterBranch)
-                .orElseThrow(
-                        () -> rejection(action, "outside the branch", "Annotate the calling method with @Branch."));
+                .orElseThrow(() -> outsideBranch(action));
+        LiveBranch branch = running.enterBranchIfNeeded();
+        if (branch.work().filter(Work::writing).isEmpty()) {
+            throw outsideBranch(action);
+        }
+        return describe(running, branch);
     }
 
-    /** Describes the unit, which enters its branch if it has not yet done so. */
-    private WritingUnit enterBranch(UnitOfWork unit) {
+    private WritingUnit describe(UnitOfWork unit, LiveBranch branch) {
         XaParticipant owner = unit.owner();
-        return new WritingUnit(
-                unit.branch().transaction(), owner.id(), units.participants().isMain(owner), unit.access());
+        boolean isInMainDatabase = units.participants().isMain(owner);
+        return new WritingUnit(branch.transaction(), owner.id(), isInMainDatabase, unit.access());
     }
 
     /**
@@ -199,11 +213,15 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         try (suspended) {
             TransactionStatus status = manager.getTransaction(TransactionDefinition.withDefaults());
             try {
-                return work.apply(requireWriting(action, units.active()));
+                return work.apply(enterWritingBranch(action, units.active()));
             } finally {
                 manager.commit(status);
             }
         }
+    }
+
+    private static IllegalTransactionStateException outsideBranch(String action) {
+        return rejection(action, "outside the branch", "Annotate the calling method with @Branch.");
     }
 
     private static IllegalTransactionStateException rejection(String action, String circumstance, String remedy) {

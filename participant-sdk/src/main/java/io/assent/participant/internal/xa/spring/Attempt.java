@@ -98,7 +98,7 @@ final class Attempt {
      */
     boolean registerWithCall(
             OptionalWork call, LiveBranch branch, UnitCallbacks callbacks, BooleanSupplier inLaterUnit) {
-        int position = branch.endedUnits().kept() + 1;
+        int position = branch.endedUnits().kept() + 1; // The branch has not counted this unit yet.
         boolean writing = branch.work().filter(Work::writing).isPresent();
         return call.addWork(() -> {
             callbacks.markUndone();
@@ -124,14 +124,13 @@ final class Attempt {
      * @return the obstacle, or empty if the unit has been undone
      */
     private Optional<String> undoEndedUnit(LiveBranch branch, int position) {
-        // The read keeps other requests out of the branch.
+        // The read keeps other requests out of the branch. There is none if the branch no longer has any work.
         try (BranchRead read = branch.beginRead(context.deadline()).orElse(null)) {
             if (!branch.endedUnits().retractLatest(position)) {
                 return Optional.of("another call has used the branch since. Make the calls one after the other");
             }
-            return read != null && read.tryChange(this::rollBack)
-                    ? Optional.empty()
-                    : Optional.of("the rollback to its savepoint failed");
+            boolean undone = read != null && read.tryChange(this::rollBack);
+            return undone ? Optional.empty() : Optional.of("the rollback to its savepoint failed");
         } catch (BranchRefusedException e) {
             return Optional.of("its branch has been prepared or has timed out");
         }

@@ -187,18 +187,14 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
+    /** Begins a unit, invokes the method in it, and ends the unit whether or not the method has failed. */
     private @Nullable Object invokeInUnit(MethodInvocation invocation, BranchMethod method, XaParticipant participant)
             throws Throwable {
         TransactionContext context = Objects.requireNonNull(TransactionContext.current());
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retryable = method.retryable() && !context.isInitiated();
         Optional<FailedAttempt> previous = participant.retries().takeRetriedBy(context, invocation);
-        Isolation isolation = method.callerLock().isolation(method.isolation());
-        UnitOfWork unit = units.begin(participant, context, method.manager(), method.readOnly(), isolation);
-        unit.markOfBranchMethod();
-        if (method.readOnly()) {
-            unit.access().declareReadOnly();
-        }
+        UnitOfWork unit = beginUnit(method, participant, context);
         boolean canCommit;
         Object result;
         try {
@@ -209,16 +205,13 @@ public final class BranchInterceptor implements MethodInterceptor {
                 previous.ifPresent(unit::prepareRetry);
                 unit.attempt().begin();
             }
-            result = method.invoke(invocation, () -> {
-                unit.requireBranchConnection();
-                unit.access().requireIsolation(method.isolation().value());
-            });
+            result = method.invoke(invocation, () -> checkConnection(unit, method));
         } catch (Throwable failure) {
             unit.failed(failure);
             if (retryable && unit.undoForRetry()) {
                 participant.retries().add(participant.memberIn(context), invocation, failure);
-            } else if (unit.isLocallyCommitted() && !method.commitsOnlyByDefault(failure)) {
-                // A rule such as noRollbackFor has asked to keep the work, so an error response must not undo it.
+            } else if (isKeptByRollbackRule(unit, method, failure)) {
+                // The error response to an optional call would otherwise undo the work.
                 ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keep);
             }
             throw failure;
@@ -236,6 +229,27 @@ public final class BranchInterceptor implements MethodInterceptor {
         return result;
     }
 
+    private UnitOfWork beginUnit(BranchMethod method, XaParticipant participant, TransactionContext context) {
+        Isolation isolation = method.callerLock().isolation(method.isolation());
+        UnitOfWork unit = units.begin(participant, context, method.manager(), method.readOnly(), isolation);
+        unit.markOfBranchMethod();
+        if (method.readOnly()) {
+            unit.access().declareReadOnly();
+        }
+        return unit;
+    }
+
+    /** Checks that the method's Spring transaction uses the branch's connection, at the isolation level it needs. */
+    private static void checkConnection(UnitOfWork unit, BranchMethod method) {
+        unit.requireBranchConnection();
+        unit.access().requireIsolation(method.isolation().value());
+    }
+
+    /** Returns whether a rule such as {@code noRollbackFor} has asked to keep the work despite the exception. */
+    private static boolean isKeptByRollbackRule(UnitOfWork unit, BranchMethod method, Throwable failure) {
+        return unit.isLocallyCommitted() && !method.commitsOnlyByDefault(failure);
+    }
+
     /** Returns whether the method could lose an update because its caller's lock is released before the commit. */
     private static boolean mayRelyOnCallerLock(BranchMethod method, TransactionContext context) {
         return !method.readOnly()
@@ -246,7 +260,7 @@ public final class BranchInterceptor implements MethodInterceptor {
 
     private static BranchRefusedException rolledBackMeanwhile(UnitOfWork unit, TransactionContext context) {
         return Rejections.transactionOver(
-                unit.branch().transaction(),
+                unit.enterBranchIfNeeded().transaction(),
                 "The branch was rolled back while the method was running"
                         + context.rollbackOnlyReason()
                                 .map(why -> " (" + why.message() + ")")

@@ -155,12 +155,7 @@ public class BranchListener implements TransactionExecutionListener {
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
-            ThreadTransaction.afterBegin(transaction);
-            units.scope().ifPresent(scope -> scope.addTransaction(manager, status));
-            if (couldWriteOutsideBranch(transaction)) {
-                TransactionSynchronizationManager.registerSynchronization(
-                        new UnjoinedTransaction(name, manager, transaction));
-            }
+            trackTransaction(status);
         }
         UnitOfWork unit = unitOf(transaction);
         if (unit == null) {
@@ -170,6 +165,16 @@ public class BranchListener implements TransactionExecutionListener {
             follow(unit, transaction);
         } else if (!unit.isOfBranchMethod()) {
             units.end(unit);
+        }
+    }
+
+    /** Records any new transaction, whether or not it is a unit, and guards its commit if it is outside the branch. */
+    private void trackTransaction(TransactionStatus transaction) {
+        ThreadTransaction.afterBegin(transaction);
+        units.scope().ifPresent(scope -> scope.addTransaction(manager, transaction));
+        if (couldWriteOutsideBranch(transaction)) {
+            TransactionSynchronizationManager.registerSynchronization(
+                    new UnjoinedTransaction(name, manager, transaction));
         }
     }
 
@@ -219,8 +224,10 @@ public class BranchListener implements TransactionExecutionListener {
             deferCallbacks(unit);
             unit.prepareCallbacks(units.contextCarrier());
         };
+        // UnitSynchronization.beforeCompletion has already deferred the callbacks, but new ones can appear twice more:
+        // from another before-completion callback, and from an entity listener during the commit's last flush.
         defer.run();
-        unit.access().expectCommit(defer); // An entity listener can register callbacks during the last flush.
+        unit.access().expectCommit(defer);
     }
 
     private void warnOnceAboutOtherListeners() {

@@ -87,10 +87,7 @@ record BranchMethod(
         Isolation isolation =
                 branch.isolation() != Isolation.DEFAULT ? branch.isolation() : SpringTransactions.isolationOf(declared);
         String qualifiedName = ClassUtils.getQualifiedMethodName(method, type);
-        // As in Spring, an annotation on the method replaces one on its class.
-        boolean readOnly = isTransactional(method)
-                ? declared.isReadOnly() || (branchIsOnMethod && branch.readOnly())
-                : branch.readOnly();
+        boolean readOnly = isReadOnly(method, declared, branch, branchIsOnMethod);
         DefaultTransactionDefinition inBranch = new DefaultTransactionDefinition();
         inBranch.setName(qualifiedName);
         inBranch.setReadOnly(readOnly);
@@ -99,6 +96,8 @@ record BranchMethod(
         local.setIsolationLevel(isolation.value());
         Predicate<Throwable> rollbackOn = spring.rollbackOn(invocation, branch.rollbackFor(), branch.noRollbackFor());
         PlatformTransactionManager manager = spring.manager(branch.transactionManager(), invocation);
+        boolean transactional = EnclosingTransaction.begins(declaredOrNull);
+        boolean declaresIsolation = isolation != Isolation.DEFAULT;
         return new BranchMethod(
                 name,
                 branch,
@@ -111,9 +110,20 @@ record BranchMethod(
                 spring.invoker(manager, inBranch, rollbackOn),
                 spring.invoker(manager, local, rollbackOn),
                 local,
-                new EnclosingMethod(
-                        qualifiedName, EnclosingTransaction.begins(declaredOrNull), isolation != Isolation.DEFAULT),
+                new EnclosingMethod(qualifiedName, transactional, declaresIsolation),
                 orm);
+    }
+
+    /**
+     * Returns whether the method only reads. As in Spring, an annotation on the method replaces one on its class. If
+     * both {@code @Branch} and {@code @Transactional} are on the method, either can declare it read-only.
+     */
+    private static boolean isReadOnly(
+            Method method, TransactionDefinition declared, Branch branch, boolean branchIsOnMethod) {
+        if (!isTransactional(method)) {
+            return branch.readOnly();
+        }
+        return declared.isReadOnly() || (branchIsOnMethod && branch.readOnly());
     }
 
     private static void rejectIndependent(String name, TransactionDefinition declared) {

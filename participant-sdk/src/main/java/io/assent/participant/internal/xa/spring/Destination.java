@@ -234,6 +234,7 @@ enum Destination {
                 return REJECT_UNOBSERVABLE_END;
             }
         }
+        // The work does not become independent, so it goes where the thread's work already goes.
         return inUnit ? JOIN_UNIT : READ_OUTSIDE_UNITS;
     }
 }

@@ -51,18 +51,30 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Map<Object, Object> setAside =
                 units.scope().flatMap(ThreadScope::resourcesAtEntry).orElse(null);
-        if (setAside == null
-                || units.position() != WorkPosition.BETWEEN_UNITS
-                || !(managers.get(invocation).orElse(null) instanceof ResourceTransactionManager manager)) {
-            return invocation.proceed();
+        if (setAside != null
+                && units.position() == WorkPosition.BETWEEN_UNITS
+                && managers.get(invocation).orElse(null) instanceof ResourceTransactionManager manager) {
+            return proceedAsSingleTransaction(invocation, manager.getResourceFactory(), setAside);
         }
-        Object factory = manager.getResourceFactory();
+        return invocation.proceed();
+    }
+
+    /**
+     * Runs an outermost initiating method that begins its own Spring transaction, with the request's session if
+     * possible.
+     *
+     * @param factory the key under which the method's manager finds its session
+     * @param setAside the resources that the thread had before the method
+     */
+    private @Nullable Object proceedAsSingleTransaction(
+            MethodInvocation invocation, Object factory, Map<Object, Object> setAside) throws Throwable {
         Object session = setAside.get(TransactionSynchronizationUtils.unwrapResourceIfNecessary(factory));
         if (session == null) {
             orm.get().stopWatching(factory);
             return invocation.proceed();
         }
-        if (isThreadOccupied(factory) || !orm.get().releaseConnection(session)) {
+        boolean releasedForBranch = !isThreadOccupied(factory) && orm.get().releaseConnection(session);
+        if (!releasedForBranch) {
             return invocation.proceed(); // The session stays aside, so its entities must stay watched.
         }
         orm.get().stopWatching(factory);

@@ -150,7 +150,10 @@ final class UnitCallbacks implements TransactionSynchronization {
     private void swap(List<Object> keys) {
         for (Object key : keys) {
             Object bound = TransactionSynchronizationManager.unbindResourceIfPossible(key);
-            Object retained = bound == null ? resources.remove(key) : resources.put(key, bound);
+            Object retained = resources.remove(key);
+            if (bound != null) {
+                resources.put(key, bound);
+            }
             if (retained != null) {
                 TransactionSynchronizationManager.bindResource(key, retained);
             }

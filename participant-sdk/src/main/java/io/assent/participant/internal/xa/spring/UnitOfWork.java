@@ -143,7 +143,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     private Entered enterIfNeeded() {
         if (entered == null) {
             try {
-                enter(false, Isolation.DEFAULT);
+                enter(/* readOnly= */ false, Isolation.DEFAULT);
             } catch (RuntimeException e) {
                 member.setRollbackOnly("the branch could not be opened: " + e.getMessage());
                 throw e;
@@ -160,8 +160,8 @@ final class UnitOfWork implements LiveBranch.Unit {
         return context;
     }
 
-    /** Returns the branch, after entering it if necessary. */
-    LiveBranch branch() {
+    /** Returns the branch, which the unit of an initiating method may have to enter first. */
+    LiveBranch enterBranchIfNeeded() {
         return enterIfNeeded().branch();
     }
 
@@ -316,7 +316,7 @@ final class UnitOfWork implements LiveBranch.Unit {
         if (!access.readsFromSnapshot()) {
             return;
         }
-        boolean hasEarlierWork = branch().endedUnits().kept() > 0;
+        boolean hasEarlierWork = enterBranchIfNeeded().endedUnits().kept() > 0;
         boolean restarted = !hasEarlierWork && enterIfNeeded().resource().restart(context.deadline());
         if (!restarted && failed.needsNewSnapshot()) {
             throw ErrorMessages.illegalState("A retry of " + failed.method().getName()
@@ -387,14 +387,20 @@ final class UnitOfWork implements LiveBranch.Unit {
         if (!undone) {
             branch.endedUnits().countKeptUnit();
         }
-        boolean endedInOrder = isLocallyCommitted() || undone;
-        if (!endedInOrder || access.violation() != null || !hasSurvivedErrors()) {
+        if (!allowsBranchToCommit()) {
             return branch.end(failureReason(), List.of(), cacheChanges);
         }
         if (access.hasOnlyRead() && callbacks.isEmpty()) {
             member.recordOnlyRead(branch);
         }
-        return branch.end(null, undone ? List.of() : handOverCallbacks(), cacheChanges);
+        // The callbacks of an undone unit stay behind, and the tracker reports a rollback to them.
+        List<TransactionSynchronization> awaitingOutcome = undone ? List.of() : handOverCallbacks();
+        return branch.end(/* failure= */ null, awaitingOutcome, cacheChanges);
+    }
+
+    /** Returns whether the unit's work is complete or has been undone, and has caused no violation or damage. */
+    private boolean allowsBranchToCommit() {
+        return (isLocallyCommitted() || state == State.UNDONE) && access.violation() == null && hasSurvivedErrors();
     }
 
     /** Removes the callbacks, and returns them in the form in which the branch runs them after the outcome. */
@@ -426,7 +432,7 @@ final class UnitOfWork implements LiveBranch.Unit {
             return; // A method that has returned despite a violation aborts the transaction, as in any call.
         }
         if (isLocallyCommitted() && hasSurvivedErrors()) {
-            boolean callMaySucceed = attempt.registerWithCall(call, branch(), callbacks, inLaterUnit);
+            boolean callMaySucceed = attempt.registerWithCall(call, enterBranchIfNeeded(), callbacks, inLaterUnit);
             if (callMaySucceed) {
                 return;
             }

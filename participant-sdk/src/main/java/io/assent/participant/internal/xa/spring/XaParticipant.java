@@ -114,7 +114,11 @@ public final class XaParticipant {
         return workIn(context).isPresent() || memberIn(context).knownToCaller().isPresent();
     }
 
-    /** Lends the branch's connection to a query outside a unit. Returns empty if the query is to use the pool instead. */
+    /**
+     * Lends the branch's connection to a query outside a unit. Returns empty if the query is to use the pool instead.
+     * That is the case if there is no work to see, if a caller holds the connection while it waits for this request, or
+     * if the query belongs to the creation of a bean.
+     */
     Optional<BranchRead> beginRead(TransactionContext context) {
         TransactionId transaction = context.idIfBegun().orElse(null);
         OwnMember member = memberIn(context);
@@ -164,9 +168,11 @@ public final class XaParticipant {
                 context.isInitiated(),
                 isolation,
                 context.deadline());
-        member.recordUnit(beginIn(transaction, request, unit, member));
+        LiveBranch branch = beginIn(transaction, request, unit, member);
+        member.recordUnit(branch);
         if (firstUnit && member.isAskedForEarlyVote()) {
             ContextState.of(context).beforeAnswer(() -> {
+                // A failed attempt without a retry must abort first, or the branch would vote YES without its work.
                 retries.abortIfPending(member);
                 member.prepareBeforeResponse();
             });
