@@ -96,17 +96,15 @@ public final class ActionAutoConfiguration {
     }
 
     /** Gives each participant a journal in its own database, and the components that work through it. */
-    static final class Journals extends ParticipantBeans.Registrar {
+    static final class Journals extends ParticipantBeanRegistrar {
 
         @Override
-        void define(ParticipantBeans participant) {
-            participant.define(ActionJournal.class, () -> journal(participant));
-            participant.define(ActionWorker.class, () -> worker(participant));
-            participant.define(
-                    ActionReporter.class,
-                    () -> new ActionReporter(
-                            participant.get(ActionWorker.class), participant.shared(CoordinatorClient.class)));
-            participant.define(CommitGate.class, () -> gate(participant));
+        List<Recipe> recipes(ParticipantBeans participant) {
+            return List.of(
+                    recipe(ActionJournal.class, () -> journal(participant)),
+                    recipe(ActionWorker.class, () -> worker(participant)),
+                    recipe(ActionReporter.class, () -> reporter(participant)),
+                    recipe(CommitGate.class, () -> gate(participant)));
         }
 
         private static ActionJournal journal(ParticipantBeans participant) throws SQLException {
@@ -122,6 +120,10 @@ public final class ActionAutoConfiguration {
                     participant.shared(ActionHandlers.class),
                     participant.get(BranchRegistry.class),
                     participant.shared(ActionProperties.class));
+        }
+
+        private static ActionReporter reporter(ParticipantBeans participant) {
+            return new ActionReporter(participant.get(ActionWorker.class), participant.shared(CoordinatorClient.class));
         }
 
         private static CommitGate gate(ParticipantBeans participant) {

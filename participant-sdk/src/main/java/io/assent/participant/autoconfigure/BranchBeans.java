@@ -24,6 +24,7 @@ import io.assent.participant.internal.xa.spring.ResourceBinding;
 import io.assent.participant.internal.xa.spring.XaParticipant;
 import io.assent.participant.internal.xa.store.ParticipantTables;
 import java.net.URI;
+import java.util.List;
 import java.util.Optional;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
@@ -33,35 +34,23 @@ import org.springframework.util.function.SingletonSupplier;
  * participant of the service, that is, each of its databases, gets its own set. {@code participant.get} returns another
  * bean of that set, and {@code participant.shared} one that exists once for the whole service.
  */
-final class BranchBeans extends ParticipantBeans.Registrar {
+final class BranchBeans extends ParticipantBeanRegistrar {
 
     @Override
-    void define(ParticipantBeans participant) {
-        participant.define(NoticeCounters.class, () -> new NoticeCounters(participant.id()));
-        participant.define(BranchRegistry.class, () -> branches(participant));
-        participant.define(
-                IncarnationTracker.class,
-                () -> new IncarnationTracker(
-                        participant.get(Ledger.class), participant.shared(CoordinatorClient.class)));
-        participant.define(HorizonTracker.class, () -> horizons(participant));
-        participant.define(ParticipantMessages.class, () -> messages(participant));
-        participant.define(ParticipantIdentity.class, () -> identity(participant));
-        participant.define(XaParticipant.class, () -> xaParticipant(participant));
-        participant.define(BranchRecovery.class, () -> recovery(participant));
-        participant.define(
-                WaitReporter.class,
-                () -> new WaitReporter(
-                        participant.id(),
-                        participant.get(ParticipantDatabase.Opened.class).waits(),
-                        participant.shared(CoordinatorClient.class)));
-        // The two steps of a shutdown are separate beans, because they stop in different life cycle phases.
-        participant.define(
-                BranchDrain.AfterRequests.class, () -> participant.get(BranchDrain.class).new AfterRequests());
-        participant.define(
-                BranchDrain.class,
-                () -> new BranchDrain(
-                        participant.get(BranchRegistry.class),
-                        participant.properties().drain()));
+    List<Recipe> recipes(ParticipantBeans participant) {
+        return List.of(
+                recipe(NoticeCounters.class, () -> new NoticeCounters(participant.id())),
+                recipe(BranchRegistry.class, () -> branches(participant)),
+                recipe(IncarnationTracker.class, () -> incarnations(participant)),
+                recipe(HorizonTracker.class, () -> horizons(participant)),
+                recipe(ParticipantMessages.class, () -> messages(participant)),
+                recipe(ParticipantIdentity.class, () -> identity(participant)),
+                recipe(XaParticipant.class, () -> xaParticipant(participant)),
+                recipe(BranchRecovery.class, () -> recovery(participant)),
+                recipe(WaitReporter.class, () -> waitReporter(participant)),
+                // The two steps of a shutdown are separate beans, because they stop in different life cycle phases.
+                recipe(BranchDrain.AfterRequests.class, () -> participant.get(BranchDrain.class).new AfterRequests()),
+                recipe(BranchDrain.class, () -> drain(participant)));
     }
 
     private static BranchRegistry branches(ParticipantBeans participant) {
@@ -81,6 +70,10 @@ final class BranchBeans extends ParticipantBeans.Registrar {
         return branches;
     }
 
+    private static IncarnationTracker incarnations(ParticipantBeans participant) {
+        return new IncarnationTracker(participant.get(Ledger.class), participant.shared(CoordinatorClient.class));
+    }
+
     private static HorizonTracker horizons(ParticipantBeans participant) {
         return new HorizonTracker(
                 participant.get(BranchRegistry.class),
@@ -90,12 +83,11 @@ final class BranchBeans extends ParticipantBeans.Registrar {
     }
 
     /**
-     * Returns the gate that withholds the acknowledgement of a COMMIT until the branch's actions are confirmed. Only a
-     * service with action handlers has such a bean. Any other must still wait for actions that another release has
-     * recorded in its database.
+     * Returns the gate that withholds the acknowledgement of a COMMIT until the branch's actions are confirmed. Even a
+     * service without action handlers must wait for actions that another release has recorded in its database.
      */
     private static CommitGate gate(ParticipantBeans participant) {
-        if (participant.has(CommitGate.class)) {
+        if (hasActionHandlers(participant)) {
             return participant.get(CommitGate.class);
         }
         ParticipantTables tables =
@@ -103,6 +95,12 @@ final class BranchBeans extends ParticipantBeans.Registrar {
         return new UnhandledActions(new ActionJournal(tables), participant.get(ParticipantDatabase.class)::hasJournal);
     }
 
+    /** {@link ActionAutoConfiguration} registers the gate bean, and applies only if there is an action handler. */
+    private static boolean hasActionHandlers(ParticipantBeans participant) {
+        return participant.has(CommitGate.class);
+    }
+
+    /** Creates the handler of the coordinators' messages, and makes the branches' callbacks wait at the same gate. */
     private static ParticipantMessages messages(ParticipantBeans participant) {
         CommitGate gate = gate(participant);
         participant.get(BranchRegistry.class).delayCallbacksBy(gate);
@@ -130,7 +128,7 @@ final class BranchBeans extends ParticipantBeans.Registrar {
      * gate could withhold, so the transaction would finish before its actions are confirmed (rule R6).
      */
     private static boolean allowsOnePhaseCommit(ParticipantBeans participant) {
-        return participant.get(BranchResource.class).onePhase() && !participant.has(CommitGate.class);
+        return participant.get(BranchResource.class).onePhase() && !hasActionHandlers(participant);
     }
 
     private static XaParticipant xaParticipant(ParticipantBeans participant) {
@@ -164,5 +162,17 @@ final class BranchBeans extends ParticipantBeans.Registrar {
                 participant.shared(CoordinatorClient.class),
                 participant.get(NoticeCounters.class),
                 participant.properties().lookup().scan());
+    }
+
+    private static WaitReporter waitReporter(ParticipantBeans participant) {
+        return new WaitReporter(
+                participant.id(),
+                participant.get(ParticipantDatabase.Opened.class).waits(),
+                participant.shared(CoordinatorClient.class));
+    }
+
+    private static BranchDrain drain(ParticipantBeans participant) {
+        return new BranchDrain(
+                participant.get(BranchRegistry.class), participant.properties().drain());
     }
 }

@@ -55,6 +55,10 @@ final class ClusterRefresh implements ApplicationListener<ApplicationReadyEvent>
         }
     }
 
+    /**
+     * Avoids {@code cluster} if the client is the SDK's. That call counts as a contact, so the health indicator would
+     * report the coordinators as available when a node responds although the cluster has no leader.
+     */
     private void refresh() {
         try {
             if (coordinators instanceof RestCoordinatorClient client) {

@@ -8,6 +8,7 @@ import io.assent.participant.internal.saga.SagaMethods;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.BranchRecovery;
 import java.sql.SQLException;
+import java.util.List;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;
 import org.jspecify.annotations.Nullable;
@@ -37,18 +38,19 @@ import org.springframework.context.annotation.Import;
 @Import(DatabaseConfiguration.PerParticipant.class)
 final class DatabaseConfiguration {
 
-    static final class PerParticipant extends ParticipantBeans.Registrar {
+    static final class PerParticipant extends ParticipantBeanRegistrar {
 
         @Override
-        void define(ParticipantBeans participant) {
-            participant.define(ParticipantDatabase.class, () -> connect(participant));
-            participant.define(ParticipantDatabase.Opened.class, () -> open(participant));
-            participant.define(
-                    BranchResource.class,
-                    () -> participant.get(ParticipantDatabase.Opened.class).resource());
-            participant.define(
-                    Ledger.class,
-                    () -> participant.get(ParticipantDatabase.Opened.class).ledger());
+        List<Recipe> recipes(ParticipantBeans participant) {
+            return List.of(
+                    recipe(ParticipantDatabase.class, () -> connect(participant)),
+                    recipe(ParticipantDatabase.Opened.class, () -> open(participant)),
+                    recipe(
+                            BranchResource.class,
+                            () -> participant.get(ParticipantDatabase.Opened.class).resource()),
+                    recipe(
+                            Ledger.class,
+                            () -> participant.get(ParticipantDatabase.Opened.class).ledger()));
         }
     }
 

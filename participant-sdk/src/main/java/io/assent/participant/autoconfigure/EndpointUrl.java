@@ -25,6 +25,8 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
 
     private final ServerProperties server;
     private final @Nullable URI configured;
+
+    /** The endpoint URL. Null while it depends on the port of a web server that has not started. */
     private volatile @Nullable String resolved;
 
     /**
@@ -41,7 +43,9 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
             this.resolved = forBaseUrl(configured);
         } else if (!hasWebServer) {
             this.resolved = PLACEHOLDER_URL + ParticipantPaths.BRANCHES;
-        } else if (!listensOnLoopback()) {
+        } else if (listensOnLoopback()) {
+            this.resolved = null; // Set by onApplicationEvent, once the port is known.
+        } else {
             throw new StartupRefusedException(
                     "Unable to determine the URL of this participant, because the server listens on "
                             + (server.getAddress() == null ? "all addresses" : server.getAddress()) + ".",
@@ -89,15 +93,18 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     @Override
     public void onApplicationEvent(WebServerInitializedEvent event) {
         InetAddress address = server.getAddress();
+        // Another server, such as that of the management endpoints, has a namespace.
         boolean mainServer = event.getApplicationContext().getServerNamespace() == null;
         if (configured == null && mainServer && address != null) {
-            String host = address.getHostAddress().contains(":")
-                    ? "[" + address.getHostAddress() + "]"
-                    : address.getHostAddress();
-            boolean tls = server.getSsl() != null && server.getSsl().isEnabled();
-            resolved = (tls ? "https" : "http") + "://" + host + ":"
-                    + event.getWebServer().getPort() + contextPath() + ParticipantPaths.BRANCHES;
+            resolved = baseUrlAt(address, event.getWebServer().getPort()) + ParticipantPaths.BRANCHES;
         }
+    }
+
+    private String baseUrlAt(InetAddress address, int port) {
+        boolean ipv6 = address.getHostAddress().contains(":");
+        String host = ipv6 ? "[" + address.getHostAddress() + "]" : address.getHostAddress();
+        boolean tls = server.getSsl() != null && server.getSsl().isEnabled();
+        return (tls ? "https" : "http") + "://" + host + ":" + port + contextPath();
     }
 
     /** Returns the endpoint URL, unless it depends on a web server that has not started. */

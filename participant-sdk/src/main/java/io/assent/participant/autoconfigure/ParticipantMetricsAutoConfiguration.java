@@ -5,6 +5,7 @@ import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.participant.internal.xa.branch.NoticeCounters;
 import io.assent.participant.internal.xa.spring.LocalCallMetrics;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.List;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -23,14 +24,14 @@ public final class ParticipantMetricsAutoConfiguration {
         return new LocalCallMetrics();
     }
 
-    static final class Binders extends ParticipantBeans.Registrar {
+    static final class Binders extends ParticipantBeanRegistrar {
 
         @Override
-        void define(ParticipantBeans participant) {
-            participant.define(
+        List<Recipe> recipes(ParticipantBeans participant) {
+            return List.of(recipe(
                     BranchMetrics.class,
                     () -> new BranchMetrics(
-                            participant.get(BranchRegistry.class), participant.get(NoticeCounters.class)));
+                            participant.get(BranchRegistry.class), participant.get(NoticeCounters.class))));
         }
     }
 }

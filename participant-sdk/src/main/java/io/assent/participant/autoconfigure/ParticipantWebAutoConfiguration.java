@@ -67,12 +67,13 @@ public final class ParticipantWebAutoConfiguration {
     }
 
     /** Gives each participant its servlet, and a filter that runs ahead of the application's filters. */
-    static final class Endpoints extends ParticipantBeans.Registrar {
+    static final class Endpoints extends ParticipantBeanRegistrar {
 
         @Override
-        void define(ParticipantBeans participant) {
-            participant.define(EndpointServlet.class, () -> servlet(participant));
-            participant.define(EndpointFilterRegistration.class, () -> filter(participant));
+        List<Recipe> recipes(ParticipantBeans participant) {
+            return List.of(
+                    recipe(EndpointServlet.class, () -> servlet(participant)),
+                    recipe(EndpointFilterRegistration.class, () -> filter(participant)));
         }
 
         private static EndpointServlet servlet(ParticipantBeans participant) {
@@ -92,6 +93,7 @@ public final class ParticipantWebAutoConfiguration {
         ParticipantMessages messages = participant.get(ParticipantMessages.class);
         acceptInlineCommits(participant, messages);
         return new BranchEndpoint(
+                // Replies first to the messages that only callers of an earlier release cause, and passes the rest on.
                 batch -> ReleasedCallers.answer(batch, messages::answer),
                 authentication(participant, participant.endpointSuffix()));
     }
