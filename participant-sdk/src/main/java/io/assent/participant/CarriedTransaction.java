@@ -94,17 +94,17 @@ public final class CarriedTransaction {
      * the task has been abandoned. The response is then treated as lost, so the called branch either rolls back or
      * makes the transaction abort (rules L2, L8 and L9).
      *
-     * @param written the host, if the call has succeeded and may have changed data there. It is remembered for {@link
-     *     #abandon}
+     * <p>An accepted write is recorded in this task and in all that enclose it, so that {@linkplain #abandon
+     * abandoning} any of them aborts the transaction.
+     *
+     * @param written the host, if the call has succeeded and may have changed data there, and otherwise null
      */
     public synchronized boolean accepts(@Nullable String written) {
-        if (abandoned || (parent != null && !parent.accepts(written))) {
-            return false;
-        }
-        if (written != null) {
+        boolean accepted = !abandoned && (parent == null || parent.accepts(written));
+        if (accepted && written != null) {
             writtenHost = written;
         }
-        return true;
+        return accepted;
     }
 
     /**

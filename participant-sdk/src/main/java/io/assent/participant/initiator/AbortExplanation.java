@@ -42,16 +42,11 @@ final class AbortExplanation {
             TransactionAbortedException abort, TransactionContext context, CoordinatorClient coordinators) {
         List<BranchMember> seen = ContextState.of(context).answerMembers();
         AbortReason reason = withUnreportedBranch(abort, seen, coordinators);
-        String explanation =
-                explanation(reason, seen, ContextState.of(context).outgoing().lostCall());
-        if (explanation == null) {
+        String lostCall = ContextState.of(context).outgoing().lostCall();
+        String message = explainedMessage(reason, seen, lostCall);
+        if (message == null) {
             return abort;
         }
-        // For an omitted branch, the coordinator's message lists the same causes, but with less knowledge.
-        boolean branchWasOmitted = reason.code() == AbortReason.Code.BRANCH_MISMATCH
-                && seen.stream().noneMatch(member -> member.participant().equals(reason.branch()));
-        String message =
-                reason.message() == null || branchWasOmitted ? explanation : reason.message() + ". " + explanation;
         return new TransactionAbortedException(
                 abort.transaction(), new AbortReason(reason.code(), reason.branch(), message));
     }
@@ -87,30 +82,45 @@ final class AbortExplanation {
     }
 
     /**
-     * Returns the explanation for the branch that the reason names, or null if there is none.
+     * Returns a new message for the reason, or null if no missed response explains it.
      *
      * @param lostCall the last call whose response is known to be lost, or null
      */
-    private static @Nullable String explanation(
+    private static @Nullable String explainedMessage(
             AbortReason reason, List<BranchMember> seen, @Nullable String lostCall) {
         String branch = reason.branch();
         if (branch == null) {
             return null;
         }
         BranchMember reported = find(seen, branch);
-        if (reported == null) {
-            if (reason.code() != AbortReason.Code.BRANCH_MISMATCH) {
-                return null;
-            }
-            return lostCall != null ? lostResponse(lostCall, branch) : neverReported(branch);
+        return reported == null
+                ? explainOmittedBranch(reason, branch, lostCall)
+                : explainUncountedCall(reason, reported, lostCall);
+    }
+
+    /** Replaces the coordinator's message, which lists the same causes, but with less knowledge. */
+    private static @Nullable String explainOmittedBranch(AbortReason reason, String branch, @Nullable String lostCall) {
+        if (reason.code() != AbortReason.Code.BRANCH_MISMATCH) {
+            return null;
         }
+        return lostCall != null ? lostResponse(lostCall, branch) : neverReported(branch);
+    }
+
+    /** Extends the coordinator's message if the branch may have executed more calls than this service has counted. */
+    private static @Nullable String explainUncountedCall(
+            AbortReason reason, BranchMember reported, @Nullable String lostCall) {
         if (lostCall != null && reason.code() == AbortReason.Code.VOTE_NO) {
-            return lostResponse(lostCall, branch);
+            return append(reason, lostResponse(lostCall, reported.participant()));
         }
         Integer executed = reported.member().calls();
-        return executed != null && executed > reported.seen()
-                ? tooFewResponses(branch, executed, reported.seen())
-                : null;
+        if (executed != null && executed > reported.seen()) {
+            return append(reason, tooFewResponses(reported.participant(), executed, reported.seen()));
+        }
+        return null;
+    }
+
+    private static String append(AbortReason reason, String explanation) {
+        return reason.message() == null ? explanation : reason.message() + ". " + explanation;
     }
 
     private static String lostResponse(String call, String branch) {

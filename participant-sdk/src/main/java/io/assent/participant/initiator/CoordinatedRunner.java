@@ -118,7 +118,7 @@ record CoordinatedRunner(
                 .lowCardinalityKeyValue("protocol", settings.protocol().name().toLowerCase(Locale.ROOT));
         return observation.observeChecked(() -> {
             try {
-                return runAndComplete(context, settings, work);
+                return runBound(context, settings, work);
             } finally {
                 context.idIfBegun()
                         .ifPresent(id -> observation.highCardinalityKeyValue("assent.transaction.id", id.toString()));
@@ -147,23 +147,17 @@ record CoordinatedRunner(
         return ContextState.initiated(settings.protocol(), settings.timeout(), settings.repeatableCalls(), begin);
     }
 
-    private <T extends @Nullable Object> T runAndComplete(
+    /** Binds the transaction to this thread until it has ended, and then runs the callbacks for its outcome. */
+    private <T extends @Nullable Object> T runBound(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
         TransactionCompletion completion =
                 new TransactionCompletion(coordinators, local, observations, context, initiator);
         TransactionContext.Scope bound = context.bind();
         try {
-            T result;
-            try {
-                result = runInLocalScope(context, work);
-            } catch (Throwable failure) {
-                completion.completeAfterException(failure, settings.rollbackOn());
-                throw failure;
-            }
-            completion.completeAfterReturn();
-            return result;
+            return runAndComplete(context, settings, work, completion);
         } catch (Throwable failure) {
+            // The completion itself may have failed, which would leave the branches open until the deadline.
             completion.abortUnlessRequested(failure);
             throw failure;
         } finally {
@@ -171,6 +165,24 @@ record CoordinatedRunner(
             bound.close();
             completion.afterCompletion();
         }
+    }
+
+    /** Runs the work, and then commits or aborts. */
+    private <T extends @Nullable Object> T runAndComplete(
+            TransactionContext context,
+            TransactionSettings settings,
+            DistributedTransactions.Work<T> work,
+            TransactionCompletion completion)
+            throws Throwable {
+        T result;
+        try {
+            result = runInLocalScope(context, work);
+        } catch (Throwable failure) {
+            completion.completeAfterException(failure, settings.rollbackOn());
+            throw failure;
+        }
+        completion.completeAfterReturn();
+        return result;
     }
 
     private <T extends @Nullable Object> T runInLocalScope(

@@ -31,40 +31,66 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
     public <T extends @Nullable Object> T run(
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
-        boolean requiresNew = settings.propagation() == Propagation.REQUIRES_NEW;
-        TransactionContext existing = requiresNew ? null : TransactionContext.current();
-        boolean initiates = existing == null;
-        TransactionContext context = existing != null ? existing : newContext(settings);
-        PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactions::new);
-        TransactionStatus status = local.getTransaction(new DefaultTransactionDefinition(
-                requiresNew
-                        ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
-                        : TransactionDefinition.PROPAGATION_REQUIRED));
-        TransactionContext.Scope scope =
-                initiates ? context.bind() : ContextState.of(context).join();
+        if (settings.propagation() == Propagation.REQUIRES_NEW) {
+            return initiate(settings, TransactionDefinition.PROPAGATION_REQUIRES_NEW, work);
+        }
+        TransactionContext existing = TransactionContext.current();
+        if (existing == null) {
+            return initiate(settings, TransactionDefinition.PROPAGATION_REQUIRED, work);
+        }
+        return join(existing, settings, work);
+    }
+
+    private <T extends @Nullable Object> T initiate(
+            TransactionSettings settings, int localPropagation, DistributedTransactions.Work<T> work) throws Throwable {
+        TransactionContext context = newContext(settings);
+        LocalTransaction local = localTransaction(localPropagation);
+        TransactionContext.Scope bound = context.bind();
         T result;
         try {
-            result = work.run(context);
+            result = runAndApplyRollbackRules(context, settings, work);
+        } finally {
+            bound.close();
+            passCallbacksToSpring(context);
+            local.commitUnlessRollbackOnly(context);
+        }
+        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        if (reason != null && !ContextState.of(context).isRollbackDeliberate()) {
+            throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
+        }
+        return result;
+    }
+
+    private <T extends @Nullable Object> T join(
+            TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        LocalTransaction local = localTransaction(TransactionDefinition.PROPAGATION_REQUIRED);
+        TransactionContext.Scope joined = ContextState.of(context).join();
+        try {
+            return runAndApplyRollbackRules(context, settings, work);
+        } finally {
+            joined.close();
+            local.commitUnlessRollbackOnly(context);
+        }
+    }
+
+    private static <T extends @Nullable Object> T runAndApplyRollbackRules(
+            TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
+            throws Throwable {
+        try {
+            return work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
                 ContextState.of(context).abort(failure.toString());
             }
             throw failure;
-        } finally {
-            scope.close();
-            if (initiates) {
-                passCallbacksToSpring(context);
-            }
-            if (context.isRollbackOnly()) {
-                status.setRollbackOnly();
-            }
-            local.commit(status); // Spring rolls back instead if the status is rollback-only.
         }
-        AbortReason reason = context.rollbackOnlyReason().orElse(null);
-        if (initiates && reason != null && !ContextState.of(context).isRollbackDeliberate()) {
-            throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
-        }
-        return result;
+    }
+
+    /** Begins or joins a Spring transaction, according to a propagation constant of {@link TransactionDefinition}. */
+    private LocalTransaction localTransaction(int propagation) {
+        PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactions::new);
+        return new LocalTransaction(local, local.getTransaction(new DefaultTransactionDefinition(propagation)));
     }
 
     private static void passCallbacksToSpring(TransactionContext context) {
@@ -84,6 +110,17 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
                 settings.timeout(),
                 settings.repeatableCalls(),
                 () -> TransactionId.issue(birth, settings.protocol(), 0, DUMMY_KEY));
+    }
+
+    /** The Spring transaction that stands in for the distributed one. */
+    private record LocalTransaction(PlatformTransactionManager manager, TransactionStatus status) {
+
+        void commitUnlessRollbackOnly(TransactionContext context) {
+            if (context.isRollbackOnly()) {
+                status.setRollbackOnly();
+            }
+            manager.commit(status); // Spring rolls back instead if the status is rollback-only.
+        }
     }
 
     /** Gives an application without a transaction manager the callbacks of a transaction. */

@@ -52,7 +52,7 @@ final class TransactionCompletion {
     /** The service's name in the messages that operators see. */
     private final String initiator;
 
-    /** The outcome as far as it is known, for the callbacks. */
+    /** The outcome as far as it is known, for the callbacks. It stays unknown if the outcome is mixed. */
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
 
     private boolean beforeCompletionHasRun;
@@ -95,14 +95,7 @@ final class TransactionCompletion {
 
     /** Commits the transaction, or aborts it if it is or becomes rollback-only. */
     void completeAfterReturn() {
-        beforeCommit();
-        abortAndThrowIfDeadlockVictim(null);
-        beforeCompletion();
-        state.rejectCallsInFlight();
-        if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
-            prepareOwnBranches();
-        }
-        state.end();
+        finishWork();
         AbortReason rollbackOnlyReason = context.rollbackOnlyReason().orElse(null);
         TransactionId transaction = context.idIfBegun().orElse(null);
         if (rollbackOnlyReason != null) {
@@ -115,6 +108,21 @@ final class TransactionCompletion {
         } else {
             status = TransactionSynchronization.STATUS_COMMITTED; // It never began, so there is nothing to commit.
         }
+    }
+
+    /**
+     * Runs the callbacks that precede a commit, prepares this service's own branches, and stops accepting calls. Each
+     * of these steps can still make the transaction rollback-only, so the choice between commit and abort comes after.
+     */
+    private void finishWork() {
+        beforeCommit();
+        abortAndThrowIfDeadlockVictim(null);
+        beforeCompletion();
+        state.rejectCallsInFlight();
+        if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
+            prepareOwnBranches();
+        }
+        state.end();
     }
 
     /**
