@@ -76,7 +76,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     private Map<String, NamedHandler> findAll() {
         Map<String, NamedHandler> found = new HashMap<>();
         for (String name : beans.getBeanNamesForType(ActionHandler.class)) {
-            NamedHandler handler = validate(name);
+            NamedHandler handler = load(name);
             found.put(name, handler);
             for (String alias : beans.getAliases(name)) {
                 found.put(alias, handler);
@@ -85,16 +85,33 @@ public final class ActionHandlers implements SmartInitializingSingleton {
         return Map.copyOf(found);
     }
 
+    /** Returns the bean with the codecs for its argument and result, or fails the startup if it is unusable. */
     @SuppressWarnings("unchecked") // Values are converted to the handler's declared types.
-    private NamedHandler validate(String name) {
+    private NamedHandler load(String name) {
+        checkBeanDefinition(name);
+        ActionHandler<Object, @Nullable Object> bean = beans.getBean(name, ActionHandler.class);
+        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+        checkFailuresAreVisible(name, type);
+        JavaType[] types = argumentAndResultTypes(name, type);
+        return new NamedHandler(
+                name,
+                bean,
+                new JsonCodec(json, types[0], "The argument of the action \"" + name + "\""),
+                new JsonCodec(json, types[1], "The result of the action \"" + name + "\""),
+                new CallerContext(beans),
+                interceptors);
+    }
+
+    private void checkBeanDefinition(String name) {
         if (!beans.isSingleton(name)) {
             throw unusable(name, "is not a singleton", "Remove its @Scope or @RefreshScope annotation.");
         }
         if (name.length() > MAX_NAME_LENGTH) {
             throw unusable(name, "has a name of more than " + MAX_NAME_LENGTH + " characters", "Shorten the name.");
         }
-        ActionHandler<Object, @Nullable Object> bean = beans.getBean(name, ActionHandler.class);
-        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+    }
+
+    private static void checkFailuresAreVisible(String name, Class<?> type) {
         if (isAsynchronous(type)) {
             throw unusable(
                     name,
@@ -107,6 +124,9 @@ public final class ActionHandlers implements SmartInitializingSingleton {
                     "has a fallback for confirm or cancel, so a failed call would count as successful",
                     "Remove the fallback. The SDK retries both methods until they succeed.");
         }
+    }
+
+    private JavaType[] argumentAndResultTypes(String name, Class<?> type) {
         JavaType[] types = json.getTypeFactory().findTypeParameters(json.constructType(type), ActionHandler.class);
         if (types.length != 2 || Arrays.stream(types).anyMatch(JavaType::isJavaLangObject)) {
             throw unusable(
@@ -115,13 +135,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
                     "Name both types in the handler's class, as in \"implements ActionHandler<Charge, String>\"."
                             + " Use Void if there is no result.");
         }
-        return new NamedHandler(
-                name,
-                bean,
-                new JsonCodec(json, types[0], "The argument of the action \"" + name + "\""),
-                new JsonCodec(json, types[1], "The result of the action \"" + name + "\""),
-                new CallerContext(beans),
-                interceptors);
+        return types;
     }
 
     private static boolean isAsynchronous(Class<?> type) {

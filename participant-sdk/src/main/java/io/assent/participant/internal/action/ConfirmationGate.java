@@ -45,7 +45,7 @@ public record ConfirmationGate(
         TransactionId transaction = acknowledgement.transaction();
         List<PendingAction> unconfirmed = unconfirmed(transaction);
         if (!unconfirmed.isEmpty()) {
-            KeyedTasks.await(worker.complete(unconfirmed), maxWait);
+            tryToConfirm(unconfirmed);
             unconfirmed = unconfirmed(transaction);
         }
         if (unconfirmed.stream().anyMatch(PendingAction::failed)) {
@@ -59,7 +59,7 @@ public record ConfirmationGate(
     public void await(TransactionId transaction) {
         try {
             List<PendingAction> unconfirmed = unconfirmed(transaction);
-            KeyedTasks.await(worker.complete(unconfirmed), maxWait);
+            tryToConfirm(unconfirmed);
             if (hasFileOrCacheChange(unconfirmed)) {
                 awaitFilesAndCaches(transaction);
             }
@@ -79,10 +79,15 @@ public record ConfirmationGate(
                         transaction);
                 return;
             }
-            KeyedTasks.await(worker.complete(left), maxWait);
+            tryToConfirm(left);
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             left = unconfirmed(transaction);
         }
+    }
+
+    /** Starts the confirmations that are due, and waits a limited time. Only the journal shows which have succeeded. */
+    private void tryToConfirm(List<PendingAction> actions) {
+        KeyedTasks.await(worker.complete(actions), maxWait);
     }
 
     private boolean hasFileOrCacheChange(List<PendingAction> actions) {

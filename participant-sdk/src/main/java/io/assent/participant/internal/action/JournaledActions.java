@@ -59,14 +59,14 @@ public final class JournaledActions implements ActionRunner {
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is the one that this handler returned.
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
         NamedHandler named = handlers.of(handler);
-        String json = named.context().prependTo(named.writeArgument(argument));
-        return (R) units.inWritingUnit(named.name(), unit -> runWithoutLock(unit, named, json));
+        String stored = named.writeArgumentWithContext(argument);
+        return (R) units.inWritingUnit(named.name(), unit -> runWithoutLock(unit, named, stored));
     }
 
     @Override
     public <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve) {
         NamedHandler named = handlers.of(handler);
-        String json = named.writeArgument(argument);
+        String stored = named.writeArgument(argument);
         units.inWritingUnit(named.name(), unit -> {
             if (!unit.isInMainDatabase()) {
                 throw new IllegalTransactionStateException("The action \"" + named.name() + "\" cannot run in the"
@@ -74,7 +74,7 @@ public final class JournaledActions implements ActionRunner {
                         + " database. Run it before or after the method that uses the other database.");
             }
             try {
-                return recordAndReserve(unit, named, json, lock, id -> named.reserveWith(id, () -> reserve.apply(id)));
+                return runWithLock(unit, named, stored, lock, reserve);
             } catch (UncheckedIOException e) {
                 // Keeps the work from committing, even if the caller catches the exception.
                 unit.access().recordViolation(String.valueOf(e.getMessage()));
@@ -94,8 +94,8 @@ public final class JournaledActions implements ActionRunner {
         NamedHandler named = handlers.of(handler);
         try {
             check.accept(argument);
-            String json = named.context().prependTo(named.writeArgument(argument));
-            units.inEachChangedBranch(named.name(), unit -> runWithoutLock(unit, named, json));
+            String stored = named.writeArgumentWithContext(argument);
+            units.inEachChangedBranch(named.name(), unit -> runWithoutLock(unit, named, stored));
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();
             if (context != null) {
@@ -111,44 +111,51 @@ public final class JournaledActions implements ActionRunner {
     }
 
     /** Runs an ordinary action. The caller's transactions are suspended while its handler reserves. */
-    private @Nullable Object runWithoutLock(WritingUnit unit, NamedHandler handler, String argument) {
-        return recordAndReserve(
-                unit, handler, argument, null, id -> units.callOutside(() -> handler.reserve(id, argument)));
+    private @Nullable Object runWithoutLock(WritingUnit unit, NamedHandler handler, String storedArgument) {
+        Intent intent = admit(unit, handler, storedArgument);
+        journalOf(unit).writeIntent(unit.access(), intent, null);
+        Object result = units.callOutside(() -> handler.reserve(intent.id(), storedArgument));
+        writeResult(unit, handler, intent, result);
+        return result;
     }
 
-    /**
-     * Writes the intent, makes the reservation, and writes and returns its result.
-     *
-     * @param unit the caller's Spring transaction in the branch
-     * @param argument the action's argument as JSON
-     * @param reserve makes the reservation, given the action's ID
-     */
-    private @Nullable Object recordAndReserve(
-            WritingUnit unit,
-            NamedHandler handler,
-            String argument,
-            @Nullable Lock lock,
-            Function<UUID, @Nullable Object> reserve) {
-        ActionWorker worker = Objects.requireNonNull(workersByParticipant.get(unit.participant()));
-        ActionJournal journal = worker.journal();
+    /** Runs an action whose intent holds a lock. The given function reserves, inside the caller's transaction. */
+    private <R> @Nullable Object runWithLock(
+            WritingUnit unit, NamedHandler handler, String storedArgument, Lock lock, Function<UUID, R> reserve) {
+        Intent intent = admit(unit, handler, storedArgument);
+        ActionJournal journal = journalOf(unit);
+        unit.access().awaitLock(reportHolder -> writeLockedIntent(journal, unit, intent, lock, reportHolder));
+        Object result = handler.reserveWith(intent.id(), () -> reserve.apply(intent.id()));
+        writeResult(unit, handler, intent, result);
+        return result;
+    }
+
+    /** Has the worker admit a new action in the unit's branch, and returns its intent, which is not written yet. */
+    private Intent admit(WritingUnit unit, NamedHandler handler, String storedArgument) {
+        ActionWorker worker = workerOf(unit);
         worker.admit(unit.transaction(), handler.name());
         Instant now = Instant.now();
-        Intent intent = new Intent(
-                unit.transaction(), UUID.randomUUID(), handler.name(), argument, now, worker.firstScanAfter(now));
-        if (lock == null) {
-            journal.writeIntent(unit.access(), intent, null);
-        } else {
-            unit.access().awaitLock(reportHolder -> writeLockedIntent(journal, unit, intent, lock, reportHolder));
-        }
-        Object result = reserve.apply(intent.id());
+        return new Intent(
+                unit.transaction(), UUID.randomUUID(), handler.name(), storedArgument, now, worker.firstScanAfter(now));
+    }
+
+    private void writeResult(WritingUnit unit, NamedHandler handler, Intent intent, @Nullable Object result) {
+        ActionJournal journal = journalOf(unit);
         try {
-            journal.writeResult(unit.access(), intent, handler.resultType().write(result));
+            journal.writeResult(unit.access(), intent, handler.resultCodec().write(result));
         } catch (RuntimeException | Error e) {
             // The row may exist although the caller sees a failure, so this work must not commit.
             unit.access().recordViolation("the result of the action \"" + handler.name() + "\" was not stored: " + e);
             throw e;
         }
-        return result;
+    }
+
+    private ActionJournal journalOf(WritingUnit unit) {
+        return workerOf(unit).journal();
+    }
+
+    private ActionWorker workerOf(WritingUnit unit) {
+        return Objects.requireNonNull(workersByParticipant.get(unit.participant()));
     }
 
     /**

@@ -63,7 +63,7 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
         }
 
         void recordResult(@Nullable Object value) {
-            result = handler.resultType().write(value);
+            result = handler.resultCodec().write(value);
         }
 
         @Override

@@ -18,15 +18,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Even {@code reserve} receives an argument that is read back from its JSON. All three methods therefore see the
  * same value, and one that does not survive storage is noticed before the commit rather than after it.
  *
- * @param context stores the caller's values, such as its tenant, in front of the argument's JSON, and restores them for
- *     confirm and cancel
+ * <p>A <em>stored argument</em> is the text in the journal: the argument's JSON, which the caller's values, such as its
+ * tenant, may precede.
+ *
+ * @param context captures the caller's values, and restores them for confirm and cancel
  * @param interceptors wrap every call of the bean, outermost first
  */
 record NamedHandler(
         String name,
         ActionHandler<Object, @Nullable Object> bean,
-        JsonCodec argumentType,
-        JsonCodec resultType,
+        JsonCodec argumentCodec,
+        JsonCodec resultCodec,
         CallerContext context,
         List<ActionInterceptor> interceptors) {
 
@@ -37,14 +39,19 @@ record NamedHandler(
      */
     String writeArgument(@Nullable Object argument) {
         if (argument == null) {
-            throw new IllegalArgumentException(argumentType.description() + " must not be null.");
+            throw new IllegalArgumentException(argumentCodec.description() + " must not be null.");
         }
-        return argumentType.write(argument);
+        return argumentCodec.write(argument);
+    }
+
+    /** Like {@link #writeArgument}, but with the current thread's values in front of the JSON. */
+    String writeArgumentWithContext(@Nullable Object argument) {
+        return context.prependTo(writeArgument(argument));
     }
 
     @Nullable
-    Object reserve(UUID id, String argument) {
-        return reserveWith(id, () -> bean.reserve(id, readArgument(argument)));
+    Object reserve(UUID id, String storedArgument) {
+        return reserveWith(id, () -> bean.reserve(id, readArgument(storedArgument)));
     }
 
     /** Makes a reservation with the given code instead of the bean's method, and returns its result. */
@@ -55,18 +62,18 @@ record NamedHandler(
         return result.get();
     }
 
-    void confirm(UUID id, String argument, String result) {
-        Runnable confirm = () -> bean.confirm(id, readArgument(argument), resultType.read(result));
-        callIntercepted(Step.CONFIRM, id, () -> context.runWith(argument, confirm));
+    void confirm(UUID id, String storedArgument, String result) {
+        Runnable confirm = () -> bean.confirm(id, readArgument(storedArgument), resultCodec.read(result));
+        callIntercepted(Step.CONFIRM, id, () -> context.runWith(storedArgument, confirm));
     }
 
-    void cancel(UUID id, String argument) {
-        Runnable cancel = () -> bean.cancel(id, readArgument(argument));
-        callIntercepted(Step.CANCEL, id, () -> context.runWith(argument, cancel));
+    void cancel(UUID id, String storedArgument) {
+        Runnable cancel = () -> bean.cancel(id, readArgument(storedArgument));
+        callIntercepted(Step.CANCEL, id, () -> context.runWith(storedArgument, cancel));
     }
 
-    private Object readArgument(String argument) {
-        return Objects.requireNonNull(argumentType.read(CallerContext.argumentOf(argument)));
+    private Object readArgument(String storedArgument) {
+        return Objects.requireNonNull(argumentCodec.read(CallerContext.argumentOf(storedArgument)));
     }
 
     private void callIntercepted(Step step, UUID id, Runnable method) {

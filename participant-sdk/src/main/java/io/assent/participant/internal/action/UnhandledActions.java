@@ -26,18 +26,21 @@ public final class UnhandledActions implements CommitGate {
     private static final Logger LOG = LoggerFactory.getLogger(UnhandledActions.class);
 
     private final ActionJournal journal;
-    private final ThrowingSupplier<Boolean> tablesExist;
-    private volatile boolean hasTables;
+    private final ThrowingSupplier<Boolean> tableCheck;
+
+    /** Whether the database has the journal's tables. Without them, no action can have been recorded. */
+    private volatile boolean tablesFound;
+
     private volatile Deadline nextLog = Deadline.in(Duration.ZERO);
 
     /**
      * Creates the gate, and logs the actions that are pending now.
      *
-     * @param tablesExist asks the database whether it has the journal's tables
+     * @param tableCheck asks the database whether it has the journal's tables
      */
-    public UnhandledActions(ActionJournal journal, ThrowingSupplier<Boolean> tablesExist) {
+    public UnhandledActions(ActionJournal journal, ThrowingSupplier<Boolean> tableCheck) {
         this.journal = journal;
-        this.tablesExist = tablesExist;
+        this.tableCheck = tableCheck;
         lookForTables();
     }
 
@@ -48,15 +51,15 @@ public final class UnhandledActions implements CommitGate {
     }
 
     private void lookForTables() {
-        if (!hasTables && tablesExist.get()) {
-            hasTables = true;
+        if (!tablesFound && tableCheck.get()) {
+            tablesFound = true;
             logPendingActions();
         }
     }
 
     @Override
     public Optional<Reply> review(Reply.Acknowledged acknowledgement) {
-        if (!hasTables) {
+        if (!tablesFound) {
             return Optional.of(acknowledgement);
         }
         if (nextLog.isOver()) {
