@@ -48,10 +48,10 @@ public final class EnclosingTransaction implements AutoCloseable {
     private BooleanSupplier joinedHasEnded = () -> true;
 
     /**
-     * The connection's default level, once a joining transaction has lowered the level. A later one that declares no
-     * level asks for this one again.
+     * The level to restore for a joining transaction that declares none, so that it does not inherit the lower level of
+     * an earlier one. It is {@code ISOLATION_DEFAULT} until the level has been lowered.
      */
-    private int defaultLevel = ISOLATION_DEFAULT;
+    private int levelToRestore = ISOLATION_DEFAULT;
 
     private EnclosingTransaction(
             EnclosingMethod method, PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
@@ -103,7 +103,10 @@ public final class EnclosingTransaction implements AutoCloseable {
         return false;
     }
 
-    /** Returns whether this thread's Spring transaction would have begun at the same point without the SDK. */
+    /**
+     * Returns whether this thread's Spring transaction would have begun at the same point without the SDK. Unlike
+     * {@link #isDeclared}, it is false if an SDK annotation has begun the transaction and a declared one has joined it.
+     */
     public static boolean isBegunByApplication() {
         EnclosingTransaction current = CURRENT.get();
         if (current == null) {
@@ -176,7 +179,8 @@ public final class EnclosingTransaction implements AutoCloseable {
 
     private void applyAttributes(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder)
             throws SQLException {
-        int level = definition.getIsolationLevel() == ISOLATION_DEFAULT ? defaultLevel : definition.getIsolationLevel();
+        int declared = definition.getIsolationLevel();
+        int level = declared == ISOLATION_DEFAULT ? levelToRestore : declared;
         int timeout = definition.getTimeout();
         if (level == ISOLATION_DEFAULT && timeout == TIMEOUT_DEFAULT) {
             return;
@@ -201,13 +205,13 @@ public final class EnclosingTransaction implements AutoCloseable {
     private void applyIsolation(Connection current, int wanted, @Nullable String joining) throws SQLException {
         IsolationControl control = current.unwrap(IsolationControl.class);
         int actual = current.getTransactionIsolation();
-        // The level also applies to the work that follows, which must not read uncommitted data.
-        int lowestAllowed = Math.min(actual, ISOLATION_READ_COMMITTED);
-        int level = Math.max(wanted, lowestAllowed);
-        boolean lowers = level < actual;
-        boolean lowersDeclaredLevel = lowers && (method.declaresIsolation() || control.isDeclared());
-        if (level == actual || lowersDeclaredLevel) {
+        int level = Math.max(wanted, lowestAllowedLevel(actual));
+        if (level == actual) {
             return;
+        }
+        boolean lowers = level < actual;
+        if (lowers && (method.declaresIsolation() || control.isDeclared())) {
+            return; // The application has chosen the stricter level itself, so it needs no warning.
         }
         // A method with @Transactional may have relied on the default level before it received the SDK's annotation.
         boolean mustKeepDefault = lowers && method.isTransactional();
@@ -217,10 +221,15 @@ public final class EnclosingTransaction implements AutoCloseable {
             return;
         }
         if (lowers) {
-            defaultLevel = actual;
+            levelToRestore = actual;
         }
         // A manager that validates joining transactions compares their level with this one.
         TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(level);
+    }
+
+    /** The level outlasts the joining transaction, and must not make the work that follows read uncommitted data. */
+    private static int lowestAllowedLevel(int actual) {
+        return Math.min(actual, ISOLATION_READ_COMMITTED);
     }
 
     @Override

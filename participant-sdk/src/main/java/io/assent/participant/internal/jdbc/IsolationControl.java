@@ -81,7 +81,7 @@ public final class IsolationControl {
 
     /** Runs statements that do not count as a use of the transaction, and repeats them after each restart. */
     public void runRepeatably(JdbcCall statements) throws SQLException {
-        Restart earlier = restart;
+        Restart earlier = restart; // Read first, because the statements may cause a call of markUsed.
         statements.run();
         if (earlier != null) {
             restart = level -> {
@@ -97,14 +97,14 @@ public final class IsolationControl {
         if (available == null) {
             return false;
         }
-        restart = null;
+        restart = null; // No further change is possible unless this one succeeds.
         try {
             available.at(level);
         } catch (SQLException | RuntimeException e) {
             failure = e;
             throw e;
         }
-        begin(available, true);
+        begin(available, /* declared= */ true);
         return true;
     }
 

@@ -48,7 +48,7 @@ public final class StatementDeadline {
             throw new TransactionTimedOutException(
                     "Transaction timed out: its timeout was " + current.seconds() + " s");
         }
-        int seconds = (int) left.plusSeconds(1).minusNanos(1).toSeconds();
+        int seconds = secondsRoundedUp(left);
         int own = statement.getQueryTimeout();
         statement.setQueryTimeout(own == 0 ? seconds : Math.min(own, seconds));
         try {
@@ -56,6 +56,11 @@ public final class StatementDeadline {
         } finally {
             restore(statement, own);
         }
+    }
+
+    /** Rounding down could give a query timeout of 0, which means no limit. */
+    private static int secondsRoundedUp(Duration duration) {
+        return (int) duration.plusSeconds(1).minusNanos(1).toSeconds();
     }
 
     /** H2 keeps the timeout in the session, where it would affect the next user of the connection. */

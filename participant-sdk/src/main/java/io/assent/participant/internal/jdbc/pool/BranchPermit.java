@@ -24,7 +24,10 @@ public final class BranchPermit {
      */
     public static final class Activity {
         private final Consumer<AbortReason> interrupt;
+
+        /** The context of the branch's thread, or null. It is kept here because the detector runs on another thread. */
         private final @Nullable TransactionContext context = TransactionContext.current();
+
         private volatile @Nullable TransactionId blocker;
 
         private Activity(Consumer<AbortReason> interrupt) {
@@ -40,12 +43,25 @@ public final class BranchPermit {
         public void blockedBy(TransactionId holder) {
             blocker = holder;
         }
+
+        private boolean runsInCalledService() {
+            return context != null && !context.isInitiated();
+        }
     }
 
     private final TransactionId transaction;
+
+    /**
+     * The number of other branches that the transaction was known to have when it asked for this permit. To avoid
+     * deadlocks, a full pool serves transactions with more of them first.
+     */
     private final int otherBranches;
+
     private final long requestedAt = System.nanoTime();
+
+    /** Makes {@link #end} wait for a {@link #cancel} that is in progress. */
     private final ReentrantLock lock = new ReentrantLock();
+
     private volatile @Nullable String session;
     private volatile boolean sessionConfirmed;
     private volatile @Nullable Activity activity;
@@ -68,11 +84,16 @@ public final class BranchPermit {
         return otherBranches;
     }
 
-    /** Also returns true in any called service, which does not know the branches that concurrent calls have opened. */
+    /**
+     * Returns whether the transaction may have other branches while this one waits for a connection, so that the wait
+     * can be part of a deadlock. That is so if such branches are known. A called service must always assume it, because
+     * it does not learn of the branches that concurrent calls have opened.
+     *
+     * <p>Call this only during that wait, because only its {@link Activity} knows whether the service was called.
+     */
     boolean mayHaveOtherBranches() {
-        Activity current = activity;
-        boolean inCalledService = current != null && current.context != null && !current.context.isInitiated();
-        return otherBranches > 0 || inCalledService;
+        Activity connectionWait = activity;
+        return otherBranches > 0 || (connectionWait != null && connectionWait.runsInCalledService());
     }
 
     public long ageMillis() {
@@ -145,9 +166,8 @@ public final class BranchPermit {
     }
 
     /**
-     * Counts the transaction's branches elsewhere. To avoid deadlocks, a full pool serves transactions with more of them
-     * first. A caller of an earlier release does not list all open branches, but only those that wait for its call, so
-     * the longer list counts.
+     * Counts the transaction's branches elsewhere. A caller of an earlier release does not list all open branches, but
+     * only those that wait for its call, so the longer list counts.
      */
     private static int countOtherBranches() {
         TransactionContext context = TransactionContext.current();

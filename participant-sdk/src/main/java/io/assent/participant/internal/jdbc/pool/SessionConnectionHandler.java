@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>While the session has a branch, only the transaction's decision may end its work. The handler therefore ignores
  * {@code commit}, a full {@code rollback}, {@code setAutoCommit} and {@code setReadOnly}, and manages savepoints with
  * SQL statements. Without a branch, these calls reach the driver.
+ *
+ * <p>On MariaDB and MySQL, auto-commit stays off between branches to save round trips. Without a branch, {@code
+ * createStatement}, {@code prepareStatement} and {@code getAutoCommit} therefore restore it first.
  */
 final class SessionConnectionHandler implements InvocationHandler {
 

@@ -63,7 +63,7 @@ public final class XaSession {
 
     private volatile boolean disconnected;
 
-    /** Whether a branch has switched auto-commit off. It can stay off until a statement outside a branch needs it. */
+    /** Whether a branch has switched auto-commit off. It can outlast the branch, until {@link #restoreAutoCommit}. */
     private boolean autoCommitOff;
 
     /** The database's own ID of this session, by which it reports lock waits. Read for the first branch. */
@@ -275,7 +275,8 @@ public final class XaSession {
         try {
             networkTimeout.useSdkTimeout();
             engine.afterBranch(physical);
-            // On MariaDB and MySQL this costs a round trip, and the next branch would need another one.
+            // MariaDB and MySQL keep auto-commit off, because switching it on would cost a round trip now, and another
+            // one for the next branch.
             if (dialect.needsAutoCommitOff()) {
                 restoreAutoCommit();
             }
@@ -286,7 +287,10 @@ public final class XaSession {
         }
     }
 
-    /** Prepares a session without a branch for ordinary statements. */
+    /**
+     * Switches auto-commit on again if an earlier branch has left it off, so that a statement outside a branch commits.
+     * Has no effect inside a branch.
+     */
     void restoreAutoCommit() throws SQLException {
         if (autoCommitOff && !inBranch) {
             physical.setAutoCommit(true);
@@ -324,13 +328,20 @@ public final class XaSession {
     /** Closes the connection of a branch that is not prepared, while another thread may be using it (rule P15). */
     public void disconnect() {
         disconnected = true;
+        abortSafely();
+        terminate();
+    }
+
+    /**
+     * Aborts the connection, because a close can wait for the running statement. If a {@code KILL} could {@linkplain
+     * #canCancel reach another server}, none may be sent. MySQL's driver can still abort then, but MariaDB's cannot.
+     */
+    private void abortSafely() {
         if (canCancel()) {
             closeQuietly(() -> engine.disconnect(physical));
         } else if (!abortSendsKill) {
-            // No KILL may be sent. MySQL's driver aborts without one, whereas its close would wait for the statement.
             closeQuietly(() -> physical.abort(Runnable::run));
         }
-        terminate();
     }
 
     /**

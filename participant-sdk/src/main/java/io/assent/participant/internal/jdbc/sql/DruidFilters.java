@@ -74,6 +74,7 @@ public final class DruidFilters {
     /** Loaded only if Druid is present. */
     private static final class Library {
 
+        // Each of these creates proxies that divert the selected methods, and leave all others to their target.
         private static final PartialProxies UNWRAPPING =
                 new PartialProxies(method -> method.getDeclaringClass() == Wrapper.class);
 
@@ -89,18 +90,7 @@ public final class DruidFilters {
                     || druid.getProxyFilters().isEmpty()) {
                 return connection;
             }
-            // The chain runs each filter's hook for a new connection, and ends with the given one instead of the
-            // driver.
-            FilterChain chain = new FilterChainImpl(druid) {
-                @Override
-                public ConnectionProxy connection_connect(Properties info) throws SQLException {
-                    return getPos() < getFilterSize()
-                            ? super.connection_connect(info)
-                            : new ConnectionProxyImpl(druid, connection, info, druid.createConnectionId());
-                }
-            };
-            Connection filtered = chain.connection_connect(
-                    (Properties) druid.getConnectProperties().clone());
+            Connection filtered = connectThroughFilters(druid, connection);
             Connection exempting = PREPARING.of(
                     Connection.class,
                     filtered,
@@ -110,6 +100,22 @@ public final class DruidFilters {
                     Connection.class,
                     exempting,
                     (proxy, method, args) -> JdbcProxies.forward(connection, method, args));
+        }
+
+        /** Runs each filter's hook for a new connection, and supplies this one where Druid would ask the driver. */
+        private static Connection connectThroughFilters(DruidDataSource druid, Connection connection)
+                throws SQLException {
+            FilterChain chain = new FilterChainImpl(druid) {
+                @Override
+                public ConnectionProxy connection_connect(Properties info) throws SQLException {
+                    boolean hasMoreFilters = getPos() < getFilterSize();
+                    return hasMoreFilters
+                            ? super.connection_connect(info)
+                            : new ConnectionProxyImpl(druid, connection, info, druid.createConnectionId());
+                }
+            };
+            return chain.connection_connect(
+                    (Properties) druid.getConnectProperties().clone());
         }
 
         static Connection bypass(Connection pooled) throws SQLException {

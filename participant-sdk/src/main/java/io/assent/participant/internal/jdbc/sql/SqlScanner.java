@@ -110,6 +110,7 @@ final class SqlScanner {
         return !statement.isEmpty() && WITH_OPTIONS.contains(statement.getFirst());
     }
 
+    /** Adds the token to the {@link #statements} if it is a statement's first word, or one of its kept options. */
     private void collect(String token, boolean isWord) {
         if (";".equals(token)) {
             statement = List.of();
@@ -121,6 +122,10 @@ final class SqlScanner {
         }
     }
 
+    /**
+     * Remembers the token for judging the next ones. A parenthesis at the start, as in {@code (SELECT 1)}, is skipped,
+     * so that the word after it still counts as the statement's first token.
+     */
     private void advancePast(String token) {
         if (isAtStart()) {
             explained = "EXPLAIN".equals(token);

@@ -164,10 +164,21 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         if (completed.isEmpty()) {
             return listed;
         }
-        // A real branch may have ended between the listing and the check of its row. It is no longer listed now.
-        List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
+        rollBackIfStillListed(completed, resource, wanted, ended);
         for (Xid branch : completed) {
             listed.remove(branch);
+        }
+        return listed;
+    }
+
+    /**
+     * Rolls back the false entries among those whose branches have ended. A second listing tells them from a real
+     * branch that ended between the first listing and the check of its row, because that one is no longer listed.
+     */
+    private void rollBackIfStillListed(List<Xid> completed, XAResource resource, Predicate<Xid> wanted, Ended ended)
+            throws XAException, SQLException {
+        List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
+        for (Xid branch : completed) {
             if (stillListed.stream().anyMatch(still -> isSame(still, branch))) {
                 LOG.warn(
                         "Rolling back unprepared changes that H2 lists under the XID of a completed branch: {}",
@@ -177,7 +188,6 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                 Dialect.super.listPrepared(resource, wanted, ended);
             }
         }
-        return listed;
     }
 
     private static boolean isSame(Xid one, Xid other) {

@@ -82,13 +82,18 @@ enum InnoDbLockWaits implements LockWaits {
     public List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
             throws SQLException {
         List<BlockedSession> pairs = LockWaits.query(connection, query);
-        if (this == MARIADB || pairs.stream().noneMatch(InnoDbLockWaits::hasDetachedBlocker)) {
+        if (!canIdentifyPrepared() || pairs.stream().noneMatch(InnoDbLockWaits::hasDetachedBlocker)) {
             return pairs;
         }
         Map<String, TransactionId> prepared = identifyPrepared(connection, database, traits);
         return pairs.stream()
                 .map(pair -> new BlockedSession(pair.waiter(), pair.blocker(), prepared.get(pair.blocker())))
                 .toList();
+    }
+
+    /** {@link #identifyPrepared} reads {@code performance_schema.data_locks}, which MariaDB lacks. */
+    private boolean canIdentifyPrepared() {
+        return this == MYSQL;
     }
 
     private static boolean hasDetachedBlocker(BlockedSession pair) {

@@ -36,6 +36,9 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
             "SELECT 1 WHERE current_setting('client_min_messages') = 'error'"
                     + " AND current_setting('synchronous_standby_names') <> ''";
 
+    /** The condition that the current transaction has changed or locked a row, for which the server assigns an ID. */
+    private static final String HAS_WRITTEN = "pg_current_xact_id_if_assigned() IS NOT NULL";
+
     private static final String DUPLICATE_KEY = "23505";
 
     /** The custom parameter that holds the session's own lock timeout during {@link #insert}. */
@@ -131,21 +134,29 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
             throws SQLException {
         String limitedInsert = insert.text() + " WHERE " + limitLockWaits(timeout, ROW_MARKER) + " IS NOT NULL"
                 + " RETURNING pg_backend_pid() || ' ' || pg_current_xact_id(), " + restoreLockTimeout(ROW_MARKER);
-        String statements = durably(limitedInsert + "; " + query.text() + (timing == Timing.TRIAL ? "; ROLLBACK" : ""));
+        String endOfTrial = timing == Timing.TRIAL ? "; ROLLBACK" : "";
+        String statements = durably(limitedInsert + "; " + query.text() + endOfTrial);
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         List<Optional<String>> results = Sql.firstValues(connection, statements, values);
         if (results.size() != 2 || results.getFirst().isEmpty()) {
             throw new SQLException("The driver returned an incomplete result for: " + statements);
         }
+        String returnedByInsert = results.getFirst().orElseThrow();
+        Optional<String> foundByQuery = results.getLast();
         if (connection.isWrapperFor(XaSession.class)) {
-            String[] processAndXid = results.getFirst().orElseThrow().split(" ", 2);
+            String[] processAndXid = returnedByInsert.split(" ", 2);
             recordIds(XaSession.of(connection), processAndXid[0], processAndXid[1], timing);
         }
-        return results.getLast().isPresent();
+        return foundByQuery.isPresent();
     }
 
-    /** Tells the session in which server process and PostgreSQL transaction the branch's row was inserted. */
+    /**
+     * Tells the session where the branch's row was inserted.
+     *
+     * @param process the server process, by which deadlock detection finds the branch's lock waits
+     * @param xid PostgreSQL's own transaction ID, by which the prepare can check that the branch has lost no work
+     */
     private static void recordIds(XaSession session, String process, String xid, Timing timing) {
         // A trial has been rolled back, and behind a pooler the next transaction can have another server process.
         boolean confirmed = timing != Timing.TRIAL;
@@ -160,8 +171,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
      * savepoint can remove that row, so it is visible in its own transaction, and in others once that has committed.
      */
     private static String seesRowOf(String xid) {
-        return "pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid
-                + "') = 'committed' AND pg_current_xact_id_if_assigned() IS NOT NULL)";
+        return "pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid + "') = 'committed' AND "
+                + HAS_WRITTEN + ")";
     }
 
     /** Makes the transaction of these statements wait for the disk, even if the default is not to. */
@@ -202,8 +213,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     /** A locking read also counts as a change, because the server assigns a transaction id for both. */
     @Override
     public boolean hasUncommittedChanges(Connection connection) throws SQLException {
-        return Sql.text(connection, "SELECT 1 WHERE pg_current_xact_id_if_assigned() IS NOT NULL")
-                .isPresent();
+        return Sql.text(connection, "SELECT 1 WHERE " + HAS_WRITTEN).isPresent();
     }
 
     /**
@@ -219,12 +229,11 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                 .orElseThrow();
         poolRole = role;
         String hasMarker = "current_setting(" + ROW_MARKER + ", true) <> ''";
-        String hasWritten = "pg_current_xact_id_if_assigned() IS NOT NULL";
         String restoresRole =
                 "(current_setting('role') = " + role + " OR set_config('role', " + role + ", false) IS NOT NULL)";
         return new DatabaseTraits(
                 "",
-                row -> "SELECT 1 WHERE (" + hasMarker + " OR EXISTS (" + row + ")) AND " + hasWritten + " AND "
+                row -> "SELECT 1 WHERE (" + hasMarker + " OR EXISTS (" + row + ")) AND " + HAS_WRITTEN + " AND "
                         + restoresRole,
                 PostgresSessionSettings::new,
                 statement -> false);

@@ -109,10 +109,12 @@ final class PostgresSessionSettings implements SessionSettings {
     /**
      * Runs deferred triggers now, while they can still read the unit's role, search path and custom parameters. They
      * would otherwise run at prepare, after the settings have been restored.
+     *
+     * <p>This also checks deferred constraints before later units have run. It is therefore skipped if the unit has
+     * changed only other settings, such as a timeout.
      */
     @Override
     public void beforeCommit() throws SQLException {
-        // This also checks deferred constraints before later units have run, which a changed timeout does not justify.
         if (selectsData()) {
             Sql.execute(connection, "SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED");
         }

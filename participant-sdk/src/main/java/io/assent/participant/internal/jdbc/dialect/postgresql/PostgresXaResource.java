@@ -86,17 +86,23 @@ final class PostgresXaResource implements XAResource, CheckingResource {
                     "SET ROLE " + role.get() + "; SELECT (CASE WHEN " + condition + " THEN '1' ELSE '" + NOT_INTACT
                             + "' END)::int; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
         } catch (SQLException e) {
-            if (String.valueOf(e.getMessage()).contains(NOT_INTACT)) {
-                throw failure(XAException.XA_RBROLLBACK, new SQLException(BuiltInDialect.DAMAGED));
-            }
-            throw IN_FAILED_TRANSACTION.equals(e.getSQLState())
-                    ? failure(
-                            XAException.XA_RBROLLBACK,
-                            new SQLException(BuiltInDialect.DAMAGED + ": " + e.getMessage(), e))
-                    : failure(e);
+            throw prepareFailure(e);
         }
         hasOpenBranch = false;
         return XA_OK;
+    }
+
+    /** Reports a failed condition and a failed transaction as a rollback, because the branch has lost work. */
+    private static XAException prepareFailure(SQLException cause) {
+        boolean conditionFailed = String.valueOf(cause.getMessage()).contains(NOT_INTACT);
+        if (conditionFailed) {
+            return failure(XAException.XA_RBROLLBACK, new SQLException(BuiltInDialect.DAMAGED));
+        }
+        if (IN_FAILED_TRANSACTION.equals(cause.getSQLState())) {
+            String message = BuiltInDialect.DAMAGED + ": " + cause.getMessage();
+            return failure(XAException.XA_RBROLLBACK, new SQLException(message, cause));
+        }
+        return failure(cause);
     }
 
     @Override
