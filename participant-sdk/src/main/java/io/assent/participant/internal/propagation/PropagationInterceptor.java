@@ -35,7 +35,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     /** The request attribute in which {@link RestClient} keeps the URI template. */
     private static final String TEMPLATE = RestClient.class.getName() + ".uriTemplate";
 
-    /** The headers of the request that this thread is sending. */
+    /** The headers of the request that this thread is sending in a transaction or saga, for {@link #isSameCall}. */
     private static final ThreadLocal<@Nullable HttpHeaders> SENDING = new ThreadLocal<>();
 
     private final Propagator propagator;
@@ -67,7 +67,8 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         HttpHeaders outer = SENDING.get();
-        if (outer != null && isSameCall(outer, request.getHeaders())) {
+        boolean alreadyIntercepted = outer != null && isSameCall(outer, request.getHeaders());
+        if (alreadyIntercepted) {
             return execution.execute(request, body);
         }
         String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;
@@ -78,6 +79,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
                 return send(call, request, body, execution);
             }
             SENDING.set(request.getHeaders());
+            // Without this, a retry on Spring 6 would skip the interceptor, and the commit could miss its branches.
             try (RepeatableExecution repeatable = new RepeatableExecution(this, execution)) {
                 return send(call, request, body, repeatable);
             } finally {

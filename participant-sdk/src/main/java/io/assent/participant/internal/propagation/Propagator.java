@@ -111,19 +111,25 @@ public final class Propagator {
             fixedHeaders.put(SagaContext.HEADER, saga.url());
         }
         TransactionContext transaction = caller.transaction();
-        if (transaction != null) {
-            TransactionContext.Scope inFlight =
-                    ContextState.of(transaction).tryBeginCall(mustEndBeforeTransaction(caller, method));
-            if (inFlight != null) {
-                if (saga != null) {
-                    fixedHeaders.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
-                }
-                TransactionCall.Origin origin = new TransactionCall.Origin(transaction, caller.carried(), inFlight);
-                return new TransactionCall(this, origin, method, uri, fixedHeaders, template);
-            }
+        if (transaction == null) {
+            return callWithoutTransaction(saga, method, uri, fixedHeaders);
+        }
+        TransactionContext.Scope inFlight =
+                ContextState.of(transaction).tryBeginCall(mustEndBeforeTransaction(caller, method));
+        if (inFlight == null) {
             // The transaction has ended, so the request is only marked.
             fixedHeaders.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
+            return callWithoutTransaction(saga, method, uri, fixedHeaders);
         }
+        if (saga != null) {
+            fixedHeaders.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
+        }
+        TransactionCall.Origin origin = new TransactionCall.Origin(transaction, caller.carried(), inFlight);
+        return new TransactionCall(this, origin, method, uri, fixedHeaders, template);
+    }
+
+    private static OutgoingCall callWithoutTransaction(
+            @Nullable SagaContext saga, String method, URI uri, Map<String, String> fixedHeaders) {
         return saga == null
                 ? new OutgoingCall(method, uri, fixedHeaders)
                 : new SagaRequest(saga, method, uri, fixedHeaders);

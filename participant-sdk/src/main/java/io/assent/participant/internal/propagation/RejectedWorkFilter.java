@@ -40,11 +40,9 @@ public final class RejectedWorkFilter implements Filter {
             throws IOException, ServletException {
         HttpServletRequest http = (HttpServletRequest) request;
         CheckedResponse checked = new CheckedResponse(http, (HttpServletResponse) response);
-        // An asynchronous dispatch still has all wrappers of the first dispatch. A further one around them would see
-        // the status before the inner filters do.
-        boolean wrap = checked.callerHasContext && request.getDispatcherType() != DispatcherType.ASYNC;
         try {
-            chain.doFilter(request, wrap ? checked : response);
+            chain.doFilter(request, checked.mustCheckBeforeSending() ? checked : response);
+            // The response may not have been sent yet, or may have been sent without the wrapper.
             checked.checkStatus(checked.getStatus());
         } catch (ServletException | RuntimeException e) {
             if (!tryToExplain(NestedExceptionUtils.getMostSpecificCause(e), http, (HttpServletResponse) response)) {
@@ -86,6 +84,7 @@ public final class RejectedWorkFilter implements Filter {
         }
     }
 
+    /** Checks a response's status. As a wrapper, it does so before sending, while the status can still be changed. */
     private final class CheckedResponse extends InterceptedResponse {
 
         private final HttpServletRequest request;
@@ -96,6 +95,15 @@ public final class RejectedWorkFilter implements Filter {
             this.request = request;
             this.callerHasContext =
                     request.getHeader(Headers.TRANSACTION) != null || BoundaryFilter.hasUnsentContext(request);
+        }
+
+        /**
+         * Returns whether the filter chain needs this wrapper. Only the status for a caller with a transaction or saga
+         * is corrected. An asynchronous dispatch still has all wrappers of the first dispatch, and a further one around
+         * them would see the status before the inner filters do.
+         */
+        boolean mustCheckBeforeSending() {
+            return callerHasContext && request.getDispatcherType() != DispatcherType.ASYNC;
         }
 
         @Override

@@ -96,8 +96,7 @@ final class Resend {
         if (sentToHolder) {
             return ErrorHandling.PASS_ON;
         }
-        URI named = problem.instanceUrl();
-        URI allowed = named != null && mayReceive(named, path, sent) ? named : null;
+        URI allowed = allowedInstance(problem, path, sent);
         if (problem.type() == ProblemType.NOT_READY) {
             return onShutdown(allowed);
         }
@@ -136,26 +135,34 @@ final class Resend {
         return ErrorHandling.RESEND;
     }
 
+    /** Returns the URL that the problem names, or null if it names none or the call must not go there. */
+    private @Nullable URI allowedInstance(ReceivedProblem problem, String path, HttpHeaders sent) {
+        URI named = problem.instanceUrl();
+        if (named == null || mayReceive(named, sent)) {
+            return named;
+        }
+        boolean firstRejection = shutdownRejections.get() + holderSearches.get() == 0;
+        if (firstRejection) {
+            LOG.warn(
+                    "The call {} has credentials, and is not sent to {}, which its response names. If that host belongs to"
+                            + " the called service, list it in assent.propagation.hosts.",
+                    path,
+                    CallPath.originOf(named));
+        }
+        return null;
+    }
+
     /**
      * Returns whether the call may go to a URL that a response has named. The response can come from the target of a
      * redirect, from which the HTTP client has withheld the call's credentials. That host must not obtain them by
      * naming itself.
      */
-    private boolean mayReceive(URI target, String path, HttpHeaders sent) {
+    private boolean mayReceive(URI target, HttpHeaders sent) {
         String origin = CallPath.originOf(target);
-        boolean allowed = origin.equals(CallPath.originOf(original))
+        return origin.equals(CallPath.originOf(original))
                 || propagator.isListed(target)
                 || holdsKnownBranch(origin)
                 || responderHasCredentials(sent);
-        boolean firstRejection = shutdownRejections.get() + holderSearches.get() == 0;
-        if (!allowed && firstRejection) {
-            LOG.warn(
-                    "The call {} has credentials, and is not sent to {}, which its response names. If that host belongs to"
-                            + " the called service, list it in assent.propagation.hosts.",
-                    path,
-                    origin);
-        }
-        return allowed;
     }
 
     private boolean holdsKnownBranch(String origin) {

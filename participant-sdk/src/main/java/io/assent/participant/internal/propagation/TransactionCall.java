@@ -206,6 +206,10 @@ final class TransactionCall extends OutgoingCall {
         return !SafeMethods.contains(method);
     }
 
+    /**
+     * Counts the branches that the response lists. It counts none if the application has given up on the call, if the
+     * header is missing or malformed, or if the response belongs to another transaction.
+     */
     @Override
     synchronized ResponseHandling onResponse(int status, HttpHeaders headers) {
         if (phase == Phase.ABANDONED) {
@@ -214,22 +218,23 @@ final class TransactionCall extends OutgoingCall {
         Assert.state(phase == Phase.AWAITING_RESPONSE, "A response has arrived for a call that awaits none");
         phase = Phase.RESPONDED;
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
-        BranchField.Answer header = lines.isEmpty() ? null : readBranches(lines);
+        boolean headerMissing = lines.isEmpty();
+        BranchField.Answer validHeader = headerMissing ? null : parseOrAbort(lines);
         if (status >= HttpStatus.MULTIPLE_CHOICES.value()) {
-            String rejection = header == null ? null : BranchField.readRejection(lines);
+            String rejection = validHeader == null ? null : BranchField.readRejection(lines);
             state.outgoing().failed(new FailedCall(label(String.valueOf(status)), rejection, null));
         }
-        if (header != null && isOfAnotherTransaction(header)) {
-            onReplayedResponse(header);
+        if (validHeader != null && isOfAnotherTransaction(validHeader)) {
+            onReplayedResponse(validHeader);
             return ResponseHandling.PASS_ON;
         }
-        if (!offerToCircuitBreaker(header, status)) {
+        if (!offerToCircuitBreaker(validHeader, status)) {
             state.outgoing().lostResponse(request.path());
             return ResponseHandling.PASS_ON;
         }
-        if (header != null) {
-            count(header, status);
-        } else if (lines.isEmpty()) {
+        if (validHeader != null) {
+            count(validHeader, status);
+        } else if (headerMissing) {
             onMissingHeader(status);
         }
         return resend.onResponse(status, headers);
@@ -320,7 +325,7 @@ final class TransactionCall extends OutgoingCall {
     }
 
     /** Parses the header. If it is malformed, aborts the transaction and returns null. */
-    private BranchField.@Nullable Answer readBranches(List<String> lines) {
+    private BranchField.@Nullable Answer parseOrAbort(List<String> lines) {
         try {
             return BranchField.readAnswer(lines);
         } catch (MalformedBranchFieldException e) {

@@ -91,15 +91,21 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         return transaction != null && transaction.idIfBegun().isEmpty() && Schedulers.isInNonBlockingThread();
     }
 
-    /** Sends the request, and again for as long as the call asks for it, which an empty {@code Optional} signals. */
+    /** Sends the request, and again for as long as the call asks for it. */
     private static Mono<ClientResponse> send(OutgoingCall call, ClientRequest request, ExchangeFunction next) {
         Mono<ClientResponse> again = Mono.defer(() -> send(call, request, next).delaySubscription(call.pause()));
+        return sendOnce(call, request, next)
+                .flatMap(response -> response.map(Mono::just).orElse(again));
+    }
+
+    /** Emits the response for the application, or an empty value to send the request again. */
+    private static Mono<Optional<ClientResponse>> sendOnce(
+            OutgoingCall call, ClientRequest request, ExchangeFunction next) {
         return Mono.defer(() -> next.exchange(prepare(call, request)))
                 .flatMap(response -> receive(call, request, response))
                 .onErrorResume(
                         failure -> call.onFailure(failure) == ErrorHandling.RESEND,
-                        failure -> Mono.just(Optional.empty()))
-                .flatMap(response -> response.map(Mono::just).orElse(again));
+                        failure -> Mono.just(Optional.empty()));
     }
 
     private static ClientRequest prepare(OutgoingCall call, ClientRequest request) {

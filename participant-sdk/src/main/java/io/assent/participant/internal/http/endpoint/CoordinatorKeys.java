@@ -67,7 +67,12 @@ public final class CoordinatorKeys {
     /** The bound signatures that were found valid, each with its last second of validity since the epoch. */
     private final Map<String, Long> verifiedBound = new ConcurrentHashMap<>();
 
+    /**
+     * The same for unbound signatures. An entry saves only the cryptographic check, because the signature must be
+     * rejected as soon as its coordinator is known to send bound ones.
+     */
     private final Map<String, Long> verifiedUnbound = new ConcurrentHashMap<>();
+
     private final ReentrantLock fetchLock = new ReentrantLock();
     private volatile Map<String, Key> keys = Map.of();
     private volatile Deadline nextFetch = Deadline.in(Duration.ZERO);
@@ -228,7 +233,9 @@ public final class CoordinatorKeys {
             for (KeysView.Key view :
                     coordinators.keys(Deadline.in(FETCH_TIMEOUT)).keys()) {
                 Key key = keys.getOrDefault(view.id(), new Key(decode(view), new AtomicBoolean()));
-                key.ownerSendsBound().compareAndSet(false, Boolean.TRUE.equals(view.bindsEndpoint()));
+                if (Boolean.TRUE.equals(view.bindsEndpoint())) {
+                    key.ownerSendsBound().set(true);
+                }
                 fetched.put(view.id(), key);
             }
             keys = Map.copyOf(fetched);
