@@ -10,96 +10,191 @@ import org.jspecify.annotations.Nullable;
  * Assigns the IDs of the calls that one {@link SagaWork} makes. A retry of a call has the same ID, by which the called
  * service recognizes it. This class is thread-safe.
  *
- * <p>An ID is usually unique only within its saga. That fails in a service that starts a nested saga for each request:
- * a retry of the request starts another nested saga, whose steps have new rows and would run a second time. The calls in
- * such nested sagas therefore get <i>lasting</i> IDs, which are unique within the top-level saga and the same in each
- * retry. So do the calls that other services make for them. A step with a lasting ID can find the {@link
+ * <p>An <i>ordinary</i> ID is unique only within its saga, which does not suffice in this case:
+ *
+ * <ol>
+ *   <li>A service handles a request by starting a nested saga, whose step books a room.
+ *   <li>The response is lost, and the caller retries the request.
+ *   <li>The service starts another nested saga. The step has no row in that saga, and would book a second room.
+ * </ol>
+ *
+ * <p>The calls in such a nested saga therefore get <i>lasting</i> IDs, which are unique within the top-level saga and
+ * the same in each retry of the request. A step with a lasting ID can find the {@link
  * io.assent.protocol.saga.EquivalentStep} of an earlier attempt, and return its result.
  */
-final class CallIds {
+abstract class CallIds {
 
-    /** Starts a lasting ID. */
-    private static final String LASTING = "n-";
-
-    private final CallIdAllocator allocator;
-
-    /** Is hashed into each ID. It derives from the incoming request, so it is the same in a retry on any instance. */
-    private final String seed;
-
-    private final boolean lasting;
-
-    /** The seed for the lasting IDs of nested sagas, or null if a retry cannot be recognized and runs them anew. */
-    private final @Nullable String nestedSeed;
-
-    /** Null unless these are the lasting IDs of a nested saga. */
-    private final @Nullable CallIds parent;
-
-    /** The actions that release the IDs of this nested saga and of those within it, up to a limit. */
-    private final List<Runnable> releases = new ArrayList<>();
-
-    private CallIds(String seed, boolean lasting, @Nullable String nestedSeed, @Nullable CallIds parent) {
-        this.allocator = parent == null ? new CallIdAllocator() : parent.allocator;
-        this.seed = seed;
-        this.lasting = lasting;
-        this.nestedSeed = nestedSeed;
-        this.parent = parent;
-    }
+    /** Tells the called service that an ID is lasting, so that it gives its own calls lasting IDs too. */
+    private static final String LASTING_PREFIX = "n-";
 
     /** Returns the IDs for work that no request has caused. */
     static CallIds ofInitiator() {
-        return new CallIds("", false, null, null);
+        return new NeverLasting("");
     }
 
     /** Returns the IDs for a request in a saga, whose caller has sent the ID of the call and the initiator's token. */
     static CallIds ofRequest(String sagaId, String callId) {
-        boolean lasting = callId.startsWith(LASTING);
-        String uniqueInTopLevelSaga = lasting ? callId : sagaId + " " + callId;
-        return new CallIds(CallIdAllocator.digest(callId), lasting, uniqueInTopLevelSaga, null);
+        return new InRequest(sagaId, callId);
     }
 
     /** Returns the IDs for any other request. Different requests can share its description, so no ID is lasting. */
     static CallIds ofRequestWithoutToken(String description) {
-        return new CallIds(CallIdAllocator.digest(description), false, null, null);
-    }
-
-    /** Returns the IDs for a nested saga. Siblings share an allocator, so that equal calls in two of them differ. */
-    CallIds nest() {
-        return nestedSeed == null ? ofInitiator() : new CallIds(nestedSeed, true, nestedSeed + " nested", this);
-    }
-
-    boolean areLasting() {
-        return lasting;
+        return new NeverLasting(CallIdAllocator.digest(description));
     }
 
     /** Returns the ID of the call with this description. */
-    AssignedId acquire(String call) {
-        AssignedId assigned = allocator.acquire(seed + " " + call);
-        if (!lasting) {
-            return assigned;
-        }
-        // Both a failed call and its cancelled saga release the ID. The second must not take it from a later call.
-        AtomicBoolean held = new AtomicBoolean(true);
-        Runnable release = () -> {
-            if (held.getAndSet(false)) {
-                assigned.release().run();
-            }
-        };
-        remember(release);
-        return new AssignedId(LASTING + assigned.id(), release);
+    abstract AssignedId acquire(String call);
+
+    /** Returns whether {@link #acquire} returns lasting IDs. */
+    abstract boolean areLasting();
+
+    /** Returns the IDs for a nested saga that this work starts. */
+    abstract CallIds nest();
+
+    /**
+     * Passes the IDs of a cancelled nested saga on to the next one. In a retry of the request, the first nested saga
+     * may succeed, and its calls must have the same IDs as those of the one that has succeeded here.
+     */
+    void releaseAll() {
+        // Only an InNestedSaga shares its allocator with later nested sagas.
     }
 
-    private synchronized void remember(Runnable release) {
-        if (parent != null && releases.size() < CallIdAllocator.LIMIT) {
-            releases.add(release);
-            parent.remember(release);
+    /** The IDs of work whose retry cannot be recognized, and therefore runs its nested sagas anew. */
+    private static final class NeverLasting extends CallIds {
+
+        private final Source source;
+
+        NeverLasting(String seed) {
+            this.source = new Source(new CallIdAllocator(), seed);
+        }
+
+        @Override
+        AssignedId acquire(String call) {
+            return source.ordinaryId(call);
+        }
+
+        @Override
+        boolean areLasting() {
+            return false;
+        }
+
+        @Override
+        CallIds nest() {
+            return ofInitiator();
+        }
+    }
+
+    /** The IDs of the calls that a request makes outside its nested sagas. They are lasting if its own ID is. */
+    private static final class InRequest extends CallIds {
+
+        private final boolean lasting;
+        private final Source source;
+
+        /** Identifies the request within the top-level saga. */
+        private final String seedOfNestedSagas;
+
+        InRequest(String sagaId, String callId) {
+            this.lasting = callId.startsWith(LASTING_PREFIX);
+            this.source = new Source(new CallIdAllocator(), CallIdAllocator.digest(callId));
+            this.seedOfNestedSagas = lasting ? callId : sagaId + " " + callId;
+        }
+
+        @Override
+        AssignedId acquire(String call) {
+            return lasting ? source.lastingId(call) : source.ordinaryId(call);
+        }
+
+        @Override
+        boolean areLasting() {
+            return lasting;
+        }
+
+        @Override
+        CallIds nest() {
+            return new InNestedSaga(source.withSeed(seedOfNestedSagas), null);
         }
     }
 
     /**
-     * Passes the IDs of a cancelled nested saga on to the next one. In a retry of the request, the first nested saga may
-     * succeed, and its calls must have the same IDs as those of the one that has succeeded here.
+     * The lasting IDs of a nested saga within an {@link InRequest}. All nested sagas of the request share its
+     * allocator, so that equal calls in two of them get different IDs.
      */
-    synchronized void releaseAll() {
-        releases.forEach(Runnable::run);
+    private static final class InNestedSaga extends CallIds {
+
+        private final Source source;
+
+        /** The nested saga around this one, or null if the request has started this one directly. */
+        private final @Nullable InNestedSaga enclosing;
+
+        /** The actions that release the IDs of this saga and of those within it, up to a limit. */
+        private final List<Runnable> releases = new ArrayList<>();
+
+        InNestedSaga(Source source, @Nullable InNestedSaga enclosing) {
+            this.source = source;
+            this.enclosing = enclosing;
+        }
+
+        @Override
+        AssignedId acquire(String call) {
+            AssignedId assigned = source.lastingId(call);
+            remember(assigned.release());
+            return assigned;
+        }
+
+        private synchronized void remember(Runnable release) {
+            if (releases.size() < CallIdAllocator.LIMIT) {
+                releases.add(release);
+                if (enclosing != null) {
+                    enclosing.remember(release);
+                }
+            }
+        }
+
+        @Override
+        boolean areLasting() {
+            return true;
+        }
+
+        @Override
+        CallIds nest() {
+            return new InNestedSaga(source.withSeed(source.seed() + " nested"), this);
+        }
+
+        @Override
+        synchronized void releaseAll() {
+            releases.forEach(Runnable::run);
+        }
+    }
+
+    /**
+     * Creates IDs of both kinds.
+     *
+     * @param seed is hashed into each ID. It derives from the incoming request, so it is the same in a retry on any
+     *     instance.
+     */
+    private record Source(CallIdAllocator allocator, String seed) {
+
+        Source withSeed(String otherSeed) {
+            return new Source(allocator, otherSeed);
+        }
+
+        AssignedId ordinaryId(String call) {
+            return allocator.acquire(seed + " " + call);
+        }
+
+        /**
+         * Returns an ID that is released at most once. Both a failed call and its cancelled saga release it, and the
+         * second release must not take it from a later call.
+         */
+        AssignedId lastingId(String call) {
+            AssignedId assigned = ordinaryId(call);
+            AtomicBoolean held = new AtomicBoolean(true);
+            Runnable releaseOnce = () -> {
+                if (held.getAndSet(false)) {
+                    assigned.release().run();
+                }
+            };
+            return new AssignedId(LASTING_PREFIX + assigned.id(), releaseOnce);
+        }
     }
 }

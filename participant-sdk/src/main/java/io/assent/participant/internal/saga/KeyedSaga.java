@@ -40,7 +40,10 @@ final class KeyedSaga implements SagaLifecycle {
     /** Whether the request to close or cancel the saga has had an unknown outcome, so that it may still be active. */
     private boolean mayBeActive;
 
-    /** The key's saga, once it is known that another call has closed it. */
+    /**
+     * The key's saga, once it is known that another call has closed it. {@link #begin} finds that out before the work
+     * runs, and {@link #end} if the saga has closed while the work was running.
+     */
     private @Nullable SagaContext closedByAnother;
 
     /** How a call ends if another one has closed the key's saga. The result of that call is not stored. */
@@ -63,29 +66,46 @@ final class KeyedSaga implements SagaLifecycle {
         this.definition = definition;
     }
 
-    /** Runs the work unless the key's saga has closed. */
+    /**
+     * Runs the work in the key's saga, and returns its result. If another call has closed that saga, before or during
+     * this one, the operation has succeeded there. This call then ends as {@code ifClosed} says, even if its own work
+     * has failed.
+     */
     <T extends @Nullable Object, E extends Throwable> @Nullable T run(
             SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError, IfAlreadyClosed ifClosed) throws E {
+        T result;
         try {
-            T result = SagaScope.of(definition, SagaPropagation.NESTED).run(this, work, isError);
-            if (closedByAnother == null) {
-                return result;
-            }
-        } catch (Throwable failure) {
-            if (closedByAnother == null || failure instanceof Error) {
-                throw failure;
-            }
-            // The operation has succeeded in another call. Without a lease, the failure is only the exit from begin().
-            if (lease != null) {
-                LOG.info("An execution has failed, but another has closed its saga: saga={}", closedByAnother, failure);
-            }
+            result = runInScope(work, isError);
         } finally {
             endLease();
+        }
+        if (closedByAnother == null) {
+            return result;
         }
         if (ifClosed == IfAlreadyClosed.THROW) {
             throw alreadyClosed();
         }
         return null;
+    }
+
+    /**
+     * Runs the scope, which calls {@link #begin}, the work, and then {@link #closeChecked} or {@link #cancel}. If those
+     * have set {@link #closedByAnother}, this method suppresses any exception, and its result has no meaning.
+     */
+    private <T extends @Nullable Object, E extends Throwable> @Nullable T runInScope(
+            SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError) throws E {
+        try {
+            return SagaScope.of(definition, SagaPropagation.NESTED).run(this, work, isError);
+        } catch (Throwable failure) {
+            if (closedByAnother == null || failure instanceof Error) {
+                throw failure;
+            }
+            boolean workHasRun = lease != null; // Otherwise begin() has thrown, in order to skip the work.
+            if (workHasRun) {
+                LOG.info("An execution has failed, but another has closed its saga: saga={}", closedByAnother, failure);
+            }
+            return null;
+        }
     }
 
     private void endLease() {
@@ -122,13 +142,11 @@ final class KeyedSaga implements SagaLifecycle {
         SagaContext saga = resolution.row().saga();
         if (resolution.closed()) {
             closedByAnother = saga;
-        } else {
-            lease = keys.lease(resolution.row());
+            client.observer().entered(saga);
+            throw alreadyClosed(); // Keeps the scope from running the work. runInScope() catches it.
         }
+        lease = keys.lease(resolution.row());
         client.observer().entered(saga);
-        if (resolution.closed()) {
-            throw alreadyClosed(); // Keeps the scope from running the work.
-        }
         return saga;
     }
 
@@ -178,7 +196,8 @@ final class KeyedSaga implements SagaLifecycle {
         } catch (SagaEndedException closed) {
             // A cancellation has found the saga closed. That is a success only if another execution can have closed it.
             // Otherwise a participant has closed it early, and the later steps are missing.
-            if (lease != null && !lease.hasOtherExecutions()) {
+            boolean onlyExecution = lease != null && !lease.hasOtherExecutions();
+            if (onlyExecution) {
                 throw closed;
             }
             closedByAnother = saga;

@@ -62,7 +62,7 @@ public final class SagaWork {
         this.receipts = new StepReceipts(initiatorToken);
         this.callId = callId;
         if (WEB_CLIENT) {
-            SubscriptionTask.install();
+            SubscriptionTask.ChainHooks.install();
         }
     }
 
@@ -202,17 +202,23 @@ public final class SagaWork {
         List<String> known = receipts.all(); // Before the doubts, for the reason in StepReceipts.asHeader.
         Set<CallEffect> all = EnumSet.noneOf(CallEffect.class);
         doubts().forEach(doubt -> all.add(doubt.certain() ? CallEffect.UNCERTAIN : CallEffect.UNCONFIRMED));
-        synchronized (this) {
-            all.addAll(effects);
-            boolean statusHidesException = thrown && !error;
-            if (statusHidesException && effects.contains(CallEffect.APPLIED)) {
-                all.add(CallEffect.FAILED);
-            }
-            if (hasSuccessWithoutReceipt) {
-                all.add(error || thrown ? CallEffect.UNCONFIRMED : CallEffect.APPLIED);
-            }
-        }
+        addEffectsOfCalls(all, error, thrown);
         return CallEffect.format(all, known);
+    }
+
+    /** Adds the effects of the calls so far, and those that follow from the way in which the request has ended. */
+    private synchronized void addEffectsOfCalls(Set<CallEffect> all, boolean error, boolean thrown) {
+        all.addAll(effects);
+        // The caller would otherwise accept the steps of a handler that has failed halfway.
+        boolean statusHidesException = thrown && !error;
+        if (statusHidesException && effects.contains(CallEffect.APPLIED)) {
+            all.add(CallEffect.FAILED);
+        }
+        if (hasSuccessWithoutReceipt) {
+            // With an error, APPLIED would be a certain doubt for the caller, although no step may have run.
+            boolean requestFailed = error || thrown;
+            all.add(requestFailed ? CallEffect.UNCONFIRMED : CallEffect.APPLIED);
+        }
     }
 
     /** Logs a doubt that the successful response to a request passes on to the caller. */

@@ -14,73 +14,56 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
- * Detects that a Reactor chain in a saga discards the result of a {@code WebClient} request. A fallback, as in {@code
- * onErrorResume}, {@code timeout} or a circuit breaker, could otherwise hide a step that has succeeded.
+ * A subscriber that detects that a Reactor chain in a saga discards the result of a {@code WebClient} request. In
+ * {@code bookRoom.timeout(limit).onErrorResume(fallback)}, for example, the application continues with the fallback
+ * although the step that books the room may have succeeded. The saga must not close with that step.
  *
- * <p>A global hook places one of these subscribers behind each operator that is assembled in a saga. It passes all
- * signals on, and has a {@link SagaTask} that collects the requests upstream. An error loses the results of all those
- * requests, and a cancellation loses the results since the last signal.
+ * <p>{@link ChainHooks} places one instance behind each operator. The instance passes all signals on, and has a
+ * {@link SagaTask} that collects the requests upstream of it. The signals tell the task what becomes of their results:
+ *
+ * <ul>
+ *   <li>A value or a completion delivers the results of the requests so far.
+ *   <li>A cancellation, as by {@code timeout}, loses the results that have not been delivered.
+ *   <li>An error loses all results, including the delivered ones.
+ * </ul>
+ *
+ * <p>The task turns each successful request whose result is lost into a {@link Doubt}.
  */
 public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSubscription<Object> {
 
-    /**
-     * Set while this thread runs a chain of a saga. Operators such as {@code flatMap} and {@code defer} assemble further
-     * chains at that time, which the hook must observe although the thread may have no saga.
-     */
-    private static final ThreadLocal<@Nullable Boolean> IN_SAGA_CHAIN = new ThreadLocal<>();
-
-    private static final Function<? super Publisher<Object>, ? extends Publisher<Object>> ADD_SUBSCRIBER =
-            Operators.<Object, Object>liftPublisher((operator, downstream) -> {
-                SagaContext saga = downstream.currentContext().getOrDefault(SagaContext.class, null);
-                return saga == null ? downstream : new SubscriptionTask(downstream, saga);
-            });
-
-    private static final String HOOK = "assent-saga";
-    private static volatile boolean installed;
-
     private final CoreSubscriber<Object> downstream;
     private final SagaTask task;
+
+    /**
+     * The Reactor context for the operators upstream. Its saga is the context of {@link #task}, by which their requests
+     * find that task.
+     */
     private final Context context;
+
     private volatile Subscription upstream = Operators.emptySubscription();
 
+    /**
+     * Creates the subscriber of one operator.
+     *
+     * @param saga the saga in the Reactor context of {@code downstream}. It leads to the task of the next instance
+     *     downstream, if there is one, which then collects the requests too.
+     */
     private SubscriptionTask(CoreSubscriber<Object> downstream, SagaContext saga) {
         this.downstream = downstream;
         this.task = SagaTask.beginShared(saga, "a reactive chain");
         this.context = downstream.currentContext().put(SagaContext.class, task.context());
     }
 
-    /** Installs the hooks, at the first saga in this JVM. They have no effect on threads and chains without a saga. */
-    static void install() {
-        if (!installed) {
-            Hooks.onEachOperator(HOOK, SubscriptionTask::observe);
-            Schedulers.onScheduleHook(HOOK, SubscriptionTask::onSchedule);
-            installed = true;
-        }
-    }
-
     /**
-     * Adds a saga to the Reactor context of a subscription. A context that already has this saga stays as it is, because
-     * its entry leads to the task of the operator that has started the subscription.
+     * Adds a saga to the Reactor context of a subscription, unless the context already has that saga. An operator such
+     * as {@code flatMap} subscribes to its inner chain with a context that leads to the operator's task. Replacing that
+     * entry would hide the requests of the inner chain from the task.
      */
     public static Context withSaga(Context outer, @Nullable SagaContext saga) {
         SagaContext known = outer.getOrDefault(SagaContext.class, null);
         return saga == null || (known != null && known.url().equals(saga.url()))
                 ? outer
                 : outer.put(SagaContext.class, saga);
-    }
-
-    /** Observes an operator that is assembled in a saga. A {@link Callable} has no operators upstream. */
-    private static Publisher<Object> observe(Publisher<Object> operator) {
-        return isInSaga() && !(operator instanceof Callable) ? ADD_SUBSCRIBER.apply(operator) : operator;
-    }
-
-    /** Decorates the work that a chain passes to a scheduler, so that the operators which it assembles are observed. */
-    private static Runnable onSchedule(Runnable work) {
-        return isInSaga() ? () -> runInSagaChain(work) : work;
-    }
-
-    private static boolean isInSaga() {
-        return SagaContext.current() != null || IN_SAGA_CHAIN.get() != null;
     }
 
     @Override
@@ -96,33 +79,23 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
 
     @Override
     public void onNext(Object value) {
-        signal(() -> downstream.onNext(value));
+        passDownstream(() -> downstream.onNext(value));
     }
 
     @Override
     public void onError(Throwable failure) {
         task.abandon();
-        signal(() -> downstream.onError(failure));
+        passDownstream(() -> downstream.onError(failure));
     }
 
     @Override
     public void onComplete() {
-        signal(downstream::onComplete);
+        passDownstream(downstream::onComplete);
     }
 
-    private void signal(Runnable delivery) {
+    private void passDownstream(Runnable signal) {
         task.onDelivery();
-        runInSagaChain(delivery);
-    }
-
-    private static void runInSagaChain(Runnable work) {
-        Boolean before = IN_SAGA_CHAIN.get();
-        IN_SAGA_CHAIN.set(true);
-        try {
-            work.run();
-        } finally {
-            IN_SAGA_CHAIN.set(before);
-        }
+        ChainHooks.runInSagaChain(signal);
     }
 
     @Override
@@ -137,8 +110,8 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
     }
 
     /**
-     * Refuses operator fusion, which would bypass the signals. This class is nevertheless an (empty) queue, because
-     * fuseable operators cast their subscription to one.
+     * Refuses operator fusion, which would bypass the signals. The remaining methods implement an empty queue, only
+     * because fuseable operators cast their subscription to one.
      */
     @Override
     public int requestFusion(int mode) {
@@ -162,4 +135,65 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
 
     @Override
     public void clear() {}
+
+    /**
+     * The global Reactor hooks that place a {@link SubscriptionTask} behind each operator that is assembled in a saga.
+     * They have no effect on threads and chains without a saga.
+     *
+     * <p>Operators such as {@code flatMap} and {@code defer} assemble further operators while the chain runs, possibly
+     * on a thread that has no saga. A thread is therefore marked while it runs a part of a saga's chain, and the
+     * operators that a marked thread assembles are observed too.
+     */
+    static final class ChainHooks {
+
+        private static final String HOOK = "assent-saga";
+
+        /** Set while this thread runs a part of a saga's chain. */
+        private static final ThreadLocal<@Nullable Boolean> IN_SAGA_CHAIN = new ThreadLocal<>();
+
+        /** Decorates an operator, so that each subscription with a saga in its Reactor context gets a task. */
+        private static final Function<? super Publisher<Object>, ? extends Publisher<Object>> ADD_SUBSCRIBER =
+                Operators.<Object, Object>liftPublisher((operator, downstream) -> {
+                    SagaContext saga = downstream.currentContext().getOrDefault(SagaContext.class, null);
+                    return saga == null ? downstream : new SubscriptionTask(downstream, saga);
+                });
+
+        private static volatile boolean installed;
+
+        private ChainHooks() {}
+
+        /** Installs the hooks, at the first saga in this JVM. */
+        static void install() {
+            if (!installed) {
+                Hooks.onEachOperator(HOOK, ChainHooks::observe);
+                Schedulers.onScheduleHook(HOOK, ChainHooks::onSchedule);
+                installed = true;
+            }
+        }
+
+        /** Observes an operator that is assembled in a saga. A {@link Callable} has no operators upstream. */
+        private static Publisher<Object> observe(Publisher<Object> operator) {
+            return isInSaga() && !(operator instanceof Callable) ? ADD_SUBSCRIBER.apply(operator) : operator;
+        }
+
+        /** Carries the mark to the thread that runs the work which a saga's chain passes to a scheduler. */
+        private static Runnable onSchedule(Runnable work) {
+            return isInSaga() ? () -> runInSagaChain(work) : work;
+        }
+
+        private static boolean isInSaga() {
+            return SagaContext.current() != null || IN_SAGA_CHAIN.get() != null;
+        }
+
+        /** Marks this thread while it runs the work, so that any operators which the work assembles are observed. */
+        private static void runInSagaChain(Runnable work) {
+            Boolean before = IN_SAGA_CHAIN.get();
+            IN_SAGA_CHAIN.set(true);
+            try {
+                work.run();
+            } finally {
+                IN_SAGA_CHAIN.set(before);
+            }
+        }
+    }
 }
