@@ -128,18 +128,26 @@ public final class SagaCall implements AutoCloseable {
         if (response.reports(CallEffect.NESTED)) {
             work.add(CallEffect.NESTED);
         }
+        updateDoubtAfterSuccess(response);
+    }
+
+    /** Resolves this call's doubt, unless the success still leaves a step that the application may not know of. */
+    private void updateDoubtAfterSuccess(CallResponse response) {
         if (response.reports(CallEffect.UNCERTAIN)) {
             addDoubt(Kind.IGNORED_DOWNSTREAM.about(subject).asCertain());
-        } else if (earlierAttemptInDoubt && response.reports(CallEffect.NESTED)) {
-            addDoubt(Kind.NESTED_TWICE.about(subject));
-        } else {
-            if (response.reports(CallEffect.UNCONFIRMED)) {
-                // The called service's doubt outlasts this call's, so it needs an ID of its own. It is added first,
-                // because another thread could otherwise close the saga while neither exists.
-                work.addDoubt(assigned.id() + " downstream", Kind.IGNORED_DOWNSTREAM.about(subject));
-            }
-            work.resolveDoubt(assigned.id());
+            return;
         }
+        boolean mayHaveNestedTwice = earlierAttemptInDoubt && response.reports(CallEffect.NESTED);
+        if (mayHaveNestedTwice) {
+            addDoubt(Kind.NESTED_TWICE.about(subject));
+            return;
+        }
+        if (response.reports(CallEffect.UNCONFIRMED)) {
+            // The called service's doubt outlasts this call's, so it needs an ID of its own. It is added first,
+            // because another thread could otherwise close the saga while neither exists.
+            work.addDoubt(assigned.id() + " downstream", Kind.IGNORED_DOWNSTREAM.about(subject));
+        }
+        work.resolveDoubt(assigned.id());
     }
 
     private void onError(CallResponse response) {

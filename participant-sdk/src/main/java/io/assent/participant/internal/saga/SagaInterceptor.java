@@ -120,6 +120,7 @@ public final class SagaInterceptor implements MethodInterceptor {
         SagaScope.Work<@Nullable Object, Throwable> work = () -> {
             Object returned = MethodOutcomes.proceedUnchecked(invocation);
             Object result = method.returnsFuture() && returned instanceof Future<?> future ? await(future) : returned;
+            // An aspect may turn an exception into an error response, because that cancels the saga too.
             if (!isError.test(result)) {
                 MethodOutcomes.rejectHiddenFailure(invocation);
             }

@@ -37,25 +37,31 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
      * @throws StartupRefusedException if a parameter of the compensation has no value, or could mean several
      */
     Match match() {
-        List<StoredParameter> values =
-                step.parameters().stream().filter(this::isStored).toList();
-        // The only parameter of a step can match by position even if it would otherwise not be stored.
-        List<StoredParameter> positional = step.parameters().size() == 1 ? step.parameters() : values;
-        Match match = matchesByPosition(positional)
-                ? new Match(new StepArguments(positional, Form.SINGLE_VALUE), compensation.bindByPosition())
-                : matchByName(values);
+        Match match = matchByPositionOrName();
         requireStorable(step, match.stored());
         requireStorable(compensation, match.binding().arguments());
         requireFit(match);
         return match;
     }
 
-    private boolean isStored(StoredParameter value) {
-        return !INFRASTRUCTURE.matcher(value.parameter().getType().getName()).matches()
-                && (!isRequestMetadata(value) || isTaken(value));
+    private Match matchByPositionOrName() {
+        List<StoredParameter> values =
+                step.parameters().stream().filter(this::isStored).toList();
+        // The only parameter of a step can match by position even if it would otherwise not be stored.
+        List<StoredParameter> positional = step.parameters().size() == 1 ? step.parameters() : values;
+        return matchesByPosition(positional)
+                ? new Match(new StepArguments(positional, Form.SINGLE_VALUE), compensation.bindByPosition())
+                : matchByName(values);
     }
 
-    private boolean isTaken(StoredParameter value) {
+    /** A step stores no object of Spring MVC, and request metadata only if the compensation takes it. */
+    private boolean isStored(StoredParameter value) {
+        boolean infrastructure =
+                INFRASTRUCTURE.matcher(value.parameter().getType().getName()).matches();
+        return !infrastructure && (!isRequestMetadata(value) || isTakenByCompensation(value));
+    }
+
+    private boolean isTakenByCompensation(StoredParameter value) {
         return value.isNamedIn(compensation.parameters());
     }
 
@@ -67,7 +73,10 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
                         REQUEST_METADATA.matcher(annotation.getType().getName()).matches());
     }
 
-    /** The names may differ only if the step has no other parameter that the compensation could mean. */
+    /**
+     * Returns whether the step has one value, and the compensation takes it first. Their names may differ only if the
+     * step has no other parameter that the compensation could mean.
+     */
     private boolean matchesByPosition(List<StoredParameter> values) {
         if (values.size() != 1 || !compensation.canBindByPosition()) {
             return false;
@@ -78,7 +87,7 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
 
     private Match matchByName(List<StoredParameter> values) {
         List<StoredParameter> stored = values.stream()
-                .map(value -> isTaken(value) ? value : value.forComparison())
+                .map(value -> isTakenByCompensation(value) ? value : value.forComparison())
                 .toList();
         return new Match(
                 new StepArguments(stored, Form.BY_NAME),

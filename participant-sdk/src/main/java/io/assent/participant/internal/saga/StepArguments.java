@@ -105,20 +105,29 @@ record StepArguments(List<StoredParameter> values, Form form) {
 
     /** Returns the stored JSON of a parameter, or throws if the release that wrote the text did not store it. */
     private String jsonOf(StoredParameter value, String stored) {
-        if (!byName() && !hasNames(stored)) {
-            return stored;
+        if (hasNames(stored)) {
+            return jsonInNamedForm(value, stored);
         }
-        if (hasNames(stored) && value.isHashedIn(stored)) {
+        // The text is a single value. If this release takes its arguments by name, they are that value's properties.
+        return byName() ? value.valueIn(stored).orElseThrow(() -> missing(value)) : stored;
+    }
+
+    private static String jsonInNamedForm(StoredParameter value, String stored) {
+        if (value.isHashedIn(stored)) {
             throw new IllegalStateException(value.codec().description() + " is missing from the record of another"
                     + " release, whose compensation did not take it, so only its hash was stored. Restore that"
                     + " release's parameters until its sagas have ended.");
         }
         // A release can add a parameter of type Optional, which is empty for the earlier rows.
-        boolean mayBeNew = hasNames(stored) && value.codec().type().hasRawClass(Optional.class);
+        boolean mayBeNew = value.codec().type().hasRawClass(Optional.class);
         return value.valueIn(stored)
                 .or(() -> mayBeNew ? Optional.of("null") : Optional.empty())
-                .orElseThrow(() -> new IllegalStateException(value.codec().description() + " is missing from the"
-                        + " record of another release. Restore that release's parameters, or declare the earlier name"
-                        + " with @JsonAlias."));
+                .orElseThrow(() -> missing(value));
+    }
+
+    private static IllegalStateException missing(StoredParameter value) {
+        return new IllegalStateException(value.codec().description() + " is missing from the"
+                + " record of another release. Restore that release's parameters, or declare the earlier name"
+                + " with @JsonAlias.");
     }
 }

@@ -90,24 +90,27 @@ final class StepRecorder {
         });
     }
 
-    /**
-     * Inserts the row and joins the saga, or throws {@link Repeated}. This runs again if the transaction restarts at another
-     * isolation level. The method has begun by then, so it is too late to return a stored result instead.
-     */
+    /** Inserts the row and joins the saga, or throws if another attempt has run the step. */
     private void insertAndJoin(StepCall call, StepTable table) {
-        try {
-            if (!table.insert(call.row.inSchema(table.currentSchema()))) {
-                throw new Repeated(table, call.row.id());
-            }
-            join(call, table, call.receipt()).forEach(other -> requireNotRun(call, table, other));
-        } catch (Repeated repeated) {
-            throw call.hasMethodStarted()
-                    ? new SagaException(
-                            call + " has run in another attempt while this one changed its isolation level. Repeat"
-                                    + " the call to receive the stored result.",
-                            null)
-                    : repeated;
+        if (!table.insert(call.row.inSchema(table.currentSchema()))) {
+            throw alreadyRun(call, table, call.row.id());
         }
+        join(call, table, call.receipt()).forEach(other -> requireNotRun(call, table, other));
+    }
+
+    /**
+     * Returns the exception for a call that has met the row of another attempt. That is normally {@link Repeated}, so
+     * that the caller receives the stored result. However, {@link #insertAndJoin} runs again if the transaction
+     * restarts at another isolation level. The method has begun by then, so it is too late to return that result.
+     */
+    private static RuntimeException alreadyRun(StepCall call, StepTable table, String rowId) {
+        if (!call.hasMethodStarted()) {
+            return new Repeated(table, rowId);
+        }
+        return new SagaException(
+                call + " has run in another attempt while this one changed its isolation level. Repeat"
+                        + " the call to receive the stored result.",
+                null);
     }
 
     /** Joins the saga again for a step that has committed. Only the receipt of its success can account for it. */
@@ -130,7 +133,7 @@ final class StepRecorder {
             return;
         }
         if (other.kept()) {
-            throw new Repeated(table, other.rowId());
+            throw alreadyRun(call, table, other.rowId());
         }
         throw new SagaException(
                 call + " has run in another attempt of this request, whose nested saga is still active."

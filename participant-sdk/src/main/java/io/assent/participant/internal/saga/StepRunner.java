@@ -97,24 +97,33 @@ public final class StepRunner {
         // In an after-commit callback, Spring still has the ended transaction bound to the thread.
         SagaContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
         try (suspended) {
-            StepCall call = newCall(invocation);
-            try {
-                return run(call, invocation);
-            } finally {
-                call.work.receipts().addAll(List.of(call.receipt()));
-            }
+            return runAndAddReceipt(newCall(invocation), invocation);
+        } catch (Declined declined) {
+            // This exception has only served to roll back the transaction.
+            noteFailedStep();
+            return declined.response;
         } catch (RuntimeException | Error failure) {
-            SagaContext saga = SagaContext.current();
-            if (saga != null) {
-                SagaWork.of(saga).add(CallEffect.FAILED);
-            }
-            // These two exceptions have only served to roll back the transaction.
-            if (failure instanceof Declined declined) {
-                return declined.response;
-            }
+            noteFailedStep();
             Throwable thrown = failure instanceof CheckedFailure ? Objects.requireNonNull(failure.getCause()) : failure;
             MistakenDisconnects.record(thrown);
             throw thrown;
+        }
+    }
+
+    /** A failed step adds a receipt too, because the coordinator closes the saga only with one for every join. */
+    private @Nullable Object runAndAddReceipt(StepCall call, MethodInvocation invocation) throws Throwable {
+        try {
+            return run(call, invocation);
+        } finally {
+            call.work.receipts().addAll(List.of(call.receipt()));
+        }
+    }
+
+    /** Notes the failure in the thread's saga. There is none if the step has been rejected for lack of one. */
+    private static void noteFailedStep() {
+        SagaContext saga = SagaContext.current();
+        if (saga != null) {
+            SagaWork.of(saga).add(CallEffect.FAILED);
         }
     }
 

@@ -57,7 +57,7 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** The list that the header has been set to, or null if it has not been set. */
+    /** The {@link #headerValue} when the header was last set, or null if it has not been set. */
     private @Nullable String reportedValue;
 
     /** The parameters of {@code end} that {@link ReleasedCallers} need, or null until they are known. */
@@ -71,7 +71,7 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     private SerializedMembers serialized = new SerializedMembers(List.of(), null, "");
 
-    /** The last list is kept, because every operation that can send the headers checks it again. */
+    /** The last result of {@link #serialize}, which runs in every operation that can send the headers. */
     private record SerializedMembers(
             List<BranchMember> members, @Nullable AbortReason reason, String value) {}
 
@@ -126,7 +126,7 @@ final class BranchReportingResponse extends InterceptedResponse {
         if (endParameters == null) {
             endParameters = releasedCallers == null ? "" : releasedCallers.parametersFor(request);
         }
-        List<BranchMember> members = members();
+        List<BranchMember> members = membersOrAbortIfTooMany();
         if (isCommitted()) {
             abortUnlessStillAccurate(status, members);
             return;
@@ -191,24 +191,34 @@ final class BranchReportingResponse extends InterceptedResponse {
      * decides, even if the request fails after sending it.
      */
     private void keepOrUndo(OptionalWork work, int status) {
-        if ((isCommitted() ? getStatus() : status) < SC_BAD_REQUEST) {
+        int statusForCaller = isCommitted() ? getStatus() : status;
+        if (statusForCaller < SC_BAD_REQUEST) {
             work.beforeSuccess();
         } else if (HeaderValues.TRUE.equals(request.getHeader(Headers.UNDO))) {
             optionalResult = work.beforeError();
         } else {
-            // Without Assent-Undo, work that has succeeded commits despite the error status, as a recorded decline
-            // must.
-            work.keep();
-            optionalResult = work.beforeError() == OptionalWork.Result.UNDONE ? OptionalWork.Result.UNDONE : null;
+            keepDespiteError(work);
         }
+    }
+
+    /**
+     * Without {@code Assent-Undo}, work that has succeeded commits despite the error status, as a recorded decline
+     * must. The work is undone only if a part of it has failed, and only then does the header report a result.
+     */
+    private void keepDespiteError(OptionalWork work) {
+        work.keep();
+        OptionalWork.Result result = work.beforeError();
+        optionalResult = result == OptionalWork.Result.UNDONE ? result : null;
     }
 
     private void setBranchHeader(int status, List<BranchMember> members) {
         String value = headerValue(members);
         if (!value.isEmpty()) {
             // Callers of earlier releases retry after 429 only if the header is exactly the end marker.
-            boolean bare = members.isEmpty() && status == HttpStatus.TOO_MANY_REQUESTS.value();
-            setHeader(Headers.BRANCH, bare ? BranchField.ended("") : withRejection(status, withUnchanged(value)));
+            boolean onlyEndMarker = members.isEmpty() && status == HttpStatus.TOO_MANY_REQUESTS.value();
+            setHeader(
+                    Headers.BRANCH,
+                    onlyEndMarker ? BranchField.ended("") : withRejection(status, withUnchanged(value)));
         }
         if (!members.isEmpty()) {
             setHeader(HttpHeaders.CACHE_CONTROL, "no-store");
@@ -240,11 +250,11 @@ final class BranchReportingResponse extends InterceptedResponse {
         local.rollBack(context);
         state.abort(problem.detail());
         if (status >= SC_BAD_REQUEST) {
-            setBranchHeader(status, members());
+            setBranchHeader(status, membersOrAbortIfTooMany());
             return;
         }
         super.reset();
-        setBranchHeader(status, members());
+        setBranchHeader(status, membersOrAbortIfTooMany());
         problem.write(request, (HttpServletResponse) getResponse());
         replaced = true;
     }
@@ -253,7 +263,7 @@ final class BranchReportingResponse extends InterceptedResponse {
      * Returns the members to report. If the list is too long, marks the transaction rollback-only and returns only the
      * first of this service's own members, if any, with a NO vote.
      */
-    private List<BranchMember> members() {
+    private List<BranchMember> membersOrAbortIfTooMany() {
         List<BranchMember> members = state.answerMembers();
         if (headerValue(members).length() <= BranchField.BRANCH_LIMIT) {
             return members;
@@ -266,17 +276,25 @@ final class BranchReportingResponse extends InterceptedResponse {
         return own.isEmpty() ? List.of() : List.of(own.getFirst().withVote(Vote.NO));
     }
 
+    /**
+     * Returns the part of the header that must not change after it has been sent. {@link #setBranchHeader} adds the
+     * parameters for rejected work and for a query without changes.
+     */
     private String headerValue(List<BranchMember> members) {
-        AbortReason reason = context.rollbackOnlyReason().orElse(null);
-        if (!members.equals(serialized.members) || !Objects.equals(reason, serialized.reason)) {
-            serialized = new SerializedMembers(List.copyOf(members), reason, BranchField.write(members, reason));
-        }
-        String value = serialized.value;
+        String value = serialize(members);
         String list = expectsEndMarker ? BranchField.ended(value) : value;
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }
         TransactionId transaction = context.idIfBegun().orElseThrow(); // The context may have ended.
         return list.isEmpty() ? "" : BranchField.withSubject(list, transaction) + Objects.toString(endParameters, "");
+    }
+
+    private String serialize(List<BranchMember> members) {
+        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        if (!members.equals(serialized.members) || !Objects.equals(reason, serialized.reason)) {
+            serialized = new SerializedMembers(List.copyOf(members), reason, BranchField.write(members, reason));
+        }
+        return serialized.value;
     }
 }

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * the call then reported success, only half of the transaction would commit.
  *
  * <p>Before the response is sent, {@link BranchReportingResponse} therefore <em>enlists</em> the branches, which makes
- * them known to the coordinators, or aborts the transaction if one of them has rolled back. Only {@link #start} may be called concurrently with the other methods.
+ * them known to the coordinators, or aborts the transaction if one of them has rolled back. Only {@link #start} may
+ * be called concurrently with the other methods.
  */
 final class Enlistment {
 

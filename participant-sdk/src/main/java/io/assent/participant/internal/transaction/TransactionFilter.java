@@ -119,7 +119,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
             ProblemResponse.of(e).write(request, response);
             return;
         }
-        if (accepted.isEmpty() && request.getHeader(Headers.RESEND) != null) {
+        boolean shuttingDown = accepted.isEmpty();
+        if (shuttingDown && request.getHeader(Headers.RESEND) != null) {
             askToResend(context, request, response);
             return;
         }
@@ -167,8 +168,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
         if (HeaderValues.TRUE.equals(request.getHeader(Headers.REQUIRED))) {
             // The caller cannot commit without the response, so the enlistment can overlap the work. Any other caller
-            // may
-            // stop waiting and commit, which an early enlistment would prevent.
+            // may stop waiting and commit, which an early enlistment would prevent.
             ContextState.of(context).incoming().markRequired(enlistment::start);
         }
         BranchReportingResponse reporting =
@@ -177,7 +177,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 .registerCallableInterceptor(
                         CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));
         TransactionContext.Scope bound = context.bind();
-        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
+        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR; // Applies if the application throws.
         try {
             runApplication(branches.enterRequest(context, reporting::isCommitted), request, reporting, chain);
             status = request.isAsyncStarted() ? BranchReportingResponse.UNKNOWN_STATUS : reporting.getStatus();
@@ -186,13 +186,19 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 // The request's work is done. At most the body remains to be written.
                 reporting.beforeSending(status);
             } finally {
-                if (request.isAsyncStarted()) {
-                    request.getAsyncContext().addListener(new AsyncCompletionListener(reporting, context));
-                } else {
-                    ContextState.of(context).end();
-                }
+                endWithRequest(context, request, reporting);
                 bound.close();
             }
+        }
+    }
+
+    /** Ends the context now or, if the request is asynchronous, when it completes. */
+    private static void endWithRequest(
+            TransactionContext context, HttpServletRequest request, BranchReportingResponse reporting) {
+        if (request.isAsyncStarted()) {
+            request.getAsyncContext().addListener(new AsyncCompletionListener(reporting, context));
+        } else {
+            ContextState.of(context).end();
         }
     }
 

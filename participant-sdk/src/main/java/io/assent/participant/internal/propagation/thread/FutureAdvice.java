@@ -43,14 +43,13 @@ final class FutureAdvice {
     /** Begins the call on the caller's thread. */
     @SuppressWarnings("FutureReturnValueIgnored") // The proxy returns it with the type of the method.
     static @Nullable Object begin(MethodInvocation invocation) throws Throwable {
-        boolean callerHasTransaction = TransactionContext.current() != null
-                || CarriedTransaction.current() != null
-                || WriteWatch.asyncMethod() != null;
-        if (SagaContext.current() == null && !callerHasTransaction) {
+        boolean causedByTransaction = isCausedByTransaction();
+        if (SagaContext.current() == null && !causedByTransaction) {
             return invocation.proceed();
         }
         Handoff task = beginTask(invocation);
-        if (callerHasTransaction && task.transaction() == null) {
+        boolean leavesTransactionBehind = causedByTransaction && task.transaction() == null;
+        if (leavesTransactionBehind) {
             attributesOf(invocation)
                     .setUserAttribute(ASYNC_METHOD, ClassUtils.getQualifiedMethodName(invocation.getMethod()));
         }
@@ -65,6 +64,13 @@ final class FutureAdvice {
                 advising) {
             return call.start(invocation);
         }
+    }
+
+    /** Returns whether this thread has a transaction, or runs an asynchronous method that has left one behind. */
+    private static boolean isCausedByTransaction() {
+        return TransactionContext.current() != null
+                || CarriedTransaction.current() != null
+                || WriteWatch.asyncMethod() != null;
     }
 
     /** As with a local transaction, a method with only {@code @Async} is independent of its caller's transaction. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The future that the application receives from a {@link FutureCall}, and each future that it derives from that one. It
- * has two tasks:
+ * has two purposes:
  *
  * <ul>
  *   <li>It notices that the application stops waiting, and then {@linkplain Handoff#abandon abandons} the work whose
