@@ -16,12 +16,16 @@ import org.jspecify.annotations.Nullable;
  * <p>A unit of work or a {@link BranchRead} lasts longer, and must not keep a coordinator's message waiting. It
  * therefore does not hold the lock, and others wait for its end in {@link #awaitTurn}. All methods except {@link #lock}
  * need the lock.
+ *
+ * <p>Each single call of a read holds the lock, so a stuck one would keep the deadline from ending the branch. A
+ * thread that waits for the lock therefore cancels that call once the deadline has passed.
  */
 final class BranchLock {
 
     private static final long POLL_MILLIS = 250;
 
     private final TransactionId transaction;
+    private final BranchTimers timers;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
 
@@ -30,16 +34,20 @@ final class BranchLock {
 
     private int reads;
 
-    BranchLock(TransactionId transaction) {
+    /** Cancels the call that a read is making, or is null if there is none. */
+    private volatile @Nullable Runnable cancelReadCall;
+
+    BranchLock(TransactionId transaction, BranchTimers timers) {
         this.transaction = transaction;
+        this.timers = timers;
     }
 
-    /** Acquires the lock regardless of interrupts, and runs the action periodically while another thread holds it. */
-    void lock(Runnable whileWaiting) {
+    /** Acquires the lock regardless of interrupts. */
+    void lock() {
         boolean interrupted = false;
         boolean locked = lock.tryLock();
         while (!locked) {
-            whileWaiting.run();
+            cancelOverdueReadCall();
             try {
                 locked = lock.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
@@ -48,6 +56,13 @@ final class BranchLock {
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void cancelOverdueReadCall() {
+        Runnable cancel = cancelReadCall;
+        if (cancel != null && timers.deadline().isOver()) {
+            cancel.run();
         }
     }
 
@@ -66,6 +81,14 @@ final class BranchLock {
         if (--reads == 0) {
             reader = null;
         }
+    }
+
+    void readCallBegan(Runnable cancel) {
+        cancelReadCall = cancel;
+    }
+
+    void readCallEnded() {
+        cancelReadCall = null;
     }
 
     boolean isReadByOtherThread() {

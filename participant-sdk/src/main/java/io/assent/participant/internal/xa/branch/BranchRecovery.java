@@ -189,22 +189,15 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     }
 
     /**
-     * Adopts the resource's prepared branches whose transactions this participant's coordinators began.
-     *
-     * <p>After the first scan, a branch is adopted only if the previous scan listed it too. Another instance may have
-     * just prepared it and be about to complete it. A branch of another cluster is only reported, and never in the
-     * first scan.
+     * Adopts the resource's prepared branches whose transactions this participant's coordinators began. A branch of
+     * another cluster is only reported, and never in the first scan.
      */
     private void findPrepared() {
         Scan before = lastScan;
         Scan now = new Scan(Instant.now(), branches.listPrepared());
         lastScan = now;
         List<TransactionId> ofUnknownOrigin = new ArrayList<>();
-        for (TransactionId transaction : now.transactions()) {
-            boolean newlyPrepared = before != null && !before.transactions().contains(transaction);
-            if (newlyPrepared) {
-                continue;
-            }
+        for (TransactionId transaction : leftPrepared(before, now)) {
             if (incarnations.isKnown(transaction)) {
                 LiveBranch branch = branches.getOrCreate(transaction);
                 submit(branch, branch::foundPrepared);
@@ -218,6 +211,18 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                     .foreignAmong(ofUnknownOrigin)
                     .forEach(transaction -> reportForeign(transaction, before.time()));
         }
+    }
+
+    /**
+     * Returns the transactions of a scan, except for those that are new since the previous one. Another instance may
+     * have just prepared such a branch, and be about to complete it.
+     *
+     * @param before the previous scan, or null in the first one, in which every branch counts
+     */
+    private static List<TransactionId> leftPrepared(@Nullable Scan before, Scan now) {
+        return now.transactions().stream()
+                .filter(transaction -> before == null || before.transactions().contains(transaction))
+                .toList();
     }
 
     private void reportForeign(TransactionId transaction, Instant since) {

@@ -4,8 +4,6 @@ import io.assent.participant.BranchRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.advice.ThrowingCall;
-import io.assent.participant.internal.concurrent.Interrupts;
-import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.LookupRequest;
@@ -14,7 +12,6 @@ import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchAction;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.BranchEvent;
-import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
 import io.assent.protocol.participant.Work;
@@ -32,16 +29,21 @@ import org.springframework.transaction.support.TransactionSynchronization;
 /**
  * One transaction's branch in this instance, from its first use until it has committed or rolled back.
  *
- * <p>The pure state machine {@link ParticipantBranch} makes the protocol's decisions. The application, coordinators'
- * messages and recovery each give this class an event. {@link #perform} passes it to the state machine under the
- * branch's lock, and executes the resulting actions on the resource, which is the database.
+ * <p>This class lets several threads share the branch. It turns their requests into events, which {@link #perform}
+ * gives to the {@linkplain BranchDriver state machine} under the branch's lock. The events have three sources:
  *
- * <p>The application uses the branch in <i>units of work</i>, which are local transactions such as a {@code @Branch}
- * method, and between them in {@linkplain BranchRead reads}. They take turns. A unit runs without the lock, so messages
- * are accepted meanwhile, and the deadline can end a unit whose thread is stuck (rule P15).
+ * <ul>
+ *   <li>The application calls {@link #begin} and {@link #end} around each <i>unit of work</i>, which is a local
+ *       transaction such as a {@code @Branch} method, and may then request an early {@link #vote}.
+ *   <li>The messages of coordinators and peers arrive in {@link #receive}.
+ *   <li>Recovery and shutdown report deadlines, outcomes and abandoned work to {@link #dispatch}.
+ * </ul>
  *
- * <p>The authoritative state is in the resource, so the registry <i>drops</i> this object as soon as it holds nothing
- * else.
+ * <p>Units take turns with each other, and with the {@linkplain BranchRead reads} between them. A unit runs without the
+ * lock, so messages are accepted meanwhile, and the deadline can end a unit whose thread is stuck (rule P15).
+ *
+ * <p>The authoritative state is in the resource, which is the database, so the registry <i>drops</i> this object as
+ * soon as it holds nothing else. It then accepts no work and no message, because the registry may have its successor.
  */
 public final class LiveBranch {
 
@@ -49,43 +51,22 @@ public final class LiveBranch {
 
     private final TransactionId transaction;
     private final ResourceBranch resource;
-    private final ResourceOperations operations;
+    private final BranchDriver driver;
     private final BranchCollaborators collaborators;
     private final BranchLock lock;
     private final BranchTimers timers;
     private final EndedUnits endedUnits;
-
-    /** The protocol's state. Written under the lock, and volatile so that readers do not wait for the resource. */
-    private volatile ParticipantBranch state;
-
-    /** The isolation level that the latest unit has requested, with which the branch is opened. */
-    private Isolation isolation = Isolation.DEFAULT;
+    private final OrphanRisk orphanRisk = new OrphanRisk();
+    private final ChangeTracker changeTracker = new ChangeTracker();
 
     /** Whether the registry has removed this object. A thread that still has it must look the branch up again. */
     private boolean dropped;
 
-    private volatile Standing standing = Standing.CALLED;
-    private volatile boolean mayHaveChanges;
-    private volatile boolean hadChangesBeforeUnit;
-
     /** The running unit of work, if any. */
     private @Nullable Unit unit;
 
-    /** Cancels the call that a read is making, if any. That call holds the lock. */
-    private volatile @Nullable Runnable cancelRead;
-
     /** The pending reply to a message that the state machine can handle only after the unit has ended. */
     private @Nullable CompletableFuture<Optional<Reply>> pendingReply;
-
-    /** How the initiator knows of the branch. If it may not, the branch can become an orphan (rule P12). */
-    private enum Standing {
-        /** The initiator learns of the branch from a response, which may be lost. */
-        CALLED,
-        /** The same, and the branch was prepared for that response, without a message from a coordinator. */
-        VOTED_EARLY,
-        /** This service is the initiator, and has worked in the branch itself. This standing is final. */
-        OWN
-    }
 
     /** A unit of work that runs in the branch. */
     public interface Unit {
@@ -123,32 +104,35 @@ public final class LiveBranch {
             EndedUnits endedUnits,
             BranchCollaborators collaborators) {
         this.transaction = state.transaction();
-        this.state = state;
         this.resource = operations.resource();
-        this.operations = operations;
-        this.lock = new BranchLock(transaction);
+        this.lock = new BranchLock(transaction, timers);
         this.timers = timers;
         this.endedUnits = endedUnits;
         this.collaborators = collaborators;
+        this.driver = new BranchDriver(state, operations, timers, endedUnits, collaborators, new DriverOwner());
     }
 
     public TransactionId transaction() {
         return transaction;
     }
 
+    private ParticipantBranch state() {
+        return driver.state();
+    }
+
     /** Returns the item that identifies this branch in an outcome lookup. */
     LookupRequest.Item lookupItem() {
-        return new LookupRequest.Item(transaction.toString(), state.participant());
+        return new LookupRequest.Item(transaction.toString(), state().participant());
     }
 
     /** Returns the branch's live or prepared work, or empty if there is none or it is unknown. */
     public Optional<Work> work() {
-        return Optional.ofNullable(state.work());
+        return Optional.ofNullable(state().work());
     }
 
     /** Returns whether the branch is prepared and does not know its outcome. */
     boolean isInDoubt() {
-        return state.isInDoubt();
+        return state().isInDoubt();
     }
 
     BranchTimers timers() {
@@ -157,34 +141,22 @@ public final class LiveBranch {
 
     /** Returns whether the initiator may know nothing of the branch's unprepared work, or of its early vote. */
     boolean mayBeOrphaned() {
-        boolean undecided = state.condition() instanceof BranchCondition.Working || hasOpenEarlyVote();
-        return !isOwn() && undecided && canCommit();
-    }
-
-    private boolean hasOpenEarlyVote() {
-        return standing == Standing.VOTED_EARLY
-                && isInDoubt()
-                && !timers.deadline().isOver();
-    }
-
-    /** The state machine records an explanation as soon as the branch must roll back. */
-    private boolean canCommit() {
-        return state.explanation() == null;
+        return orphanRisk.appliesTo(state(), timers.deadline()) && driver.canCommit();
     }
 
     /** Returns whether this service has worked in the branch as the transaction's initiator. */
     boolean isOwn() {
-        return standing == Standing.OWN;
+        return orphanRisk.isOwn();
     }
 
     /** Returns whether a unit has begun that is neither declared read-only nor known to have only read. */
     public boolean mayHaveChanges() {
-        return mayHaveChanges;
+        return changeTracker.mayHaveChanges();
     }
 
     /** Records that the running unit, which is about to end, has changed nothing. */
     public void unitHasOnlyRead() {
-        mayHaveChanges = hadChangesBeforeUnit;
+        changeTracker.unitHasOnlyRead();
     }
 
     public EndedUnits endedUnits() {
@@ -193,7 +165,7 @@ public final class LiveBranch {
 
     /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
     <T extends @Nullable Object> T withLock(Supplier<T> work) {
-        lock.lock(this::cancelOverdueRead);
+        lock.lock();
         try {
             return work.get();
         } finally {
@@ -213,15 +185,7 @@ public final class LiveBranch {
     }
 
     private boolean holdsNothing() {
-        return unit == null && pendingReply == null && state.mayBeDropped();
-    }
-
-    /** A read holds the lock during its statement, so a stuck one would keep the deadline from ending the branch. */
-    private void cancelOverdueRead() {
-        Runnable cancel = cancelRead;
-        if (cancel != null && timers.deadline().isOver()) {
-            cancel.run();
-        }
+        return unit == null && pendingReply == null && state().mayBeDropped();
     }
 
     /**
@@ -237,26 +201,31 @@ public final class LiveBranch {
             if (dropped) {
                 return false;
             }
-            timers.setDeadline(request.deadline());
-            isolation = request.isolation();
-            if (request.byInitiator()) {
-                standing = Standing.OWN;
-            }
-            if (request.deadline().isOver()) {
-                perform(new BranchEvent.DeadlinePassed());
-            }
-            BranchAction response =
-                    perform(new BranchEvent.WorkRequested(request.token(), request.newCall(), request.writing()));
-            if (response instanceof BranchAction.RefuseWork rejection) {
-                throw Rejections.of(
-                        rejection.reason(), transaction, request.deadline().isOver(), resource);
-            }
-            hadChangesBeforeUnit = mayHaveChanges;
-            mayHaveChanges = mayHaveChanges || request.writing();
+            requestWork(request);
+            changeTracker.unitBegins(request.writing());
             next.admittedTo(this, resource);
             unit = next;
             return true;
         });
+    }
+
+    /** Adopts the request's settings and passes it to the state machine, which opens the branch or rejects the work. */
+    private void requestWork(WorkRequest request) {
+        timers.setDeadline(request.deadline());
+        driver.setIsolation(request.isolation());
+        if (request.byInitiator()) {
+            orphanRisk.recordWorkOfInitiator();
+        }
+        // The state machine has no clock, and would admit late work until recovery reports the deadline.
+        if (request.deadline().isOver()) {
+            perform(new BranchEvent.DeadlinePassed());
+        }
+        BranchAction response =
+                perform(new BranchEvent.WorkRequested(request.token(), request.newCall(), request.writing()));
+        if (response instanceof BranchAction.RefuseWork rejection) {
+            throw Rejections.of(
+                    rejection.reason(), transaction, request.deadline().isOver(), resource);
+        }
     }
 
     /** Returns whether a unit or another thread's read is using the branch. */
@@ -273,10 +242,10 @@ public final class LiveBranch {
     public Optional<BranchRead> beginRead(Deadline until) {
         return withLock(() -> {
             lock.awaitTurn(this::isBusy, until);
-            if (state.isInDoubt()) {
+            if (state().isInDoubt()) {
                 throw Rejections.unreadable(transaction);
             }
-            if (dropped || !(state.condition() instanceof BranchCondition.Working working)) {
+            if (dropped || !(state().condition() instanceof BranchCondition.Working working)) {
                 return Optional.empty();
             }
             lock.readBegan();
@@ -287,24 +256,24 @@ public final class LiveBranch {
 
     /** Returns whether the branch with this token still accepts work. */
     boolean isWorking(@Nullable String token) {
-        return state.condition() instanceof BranchCondition.Working working
+        return state().condition() instanceof BranchCondition.Working working
                 && Objects.equals(token, working.work().token());
     }
 
     /** Makes a call for an open read. Another thread runs {@code cancel} if the call outlasts the deadline. */
     @Nullable
     Object read(@Nullable String token, ThrowingCall call, Runnable cancel) throws Throwable {
-        lock.lock(this::cancelOverdueRead);
+        lock.lock();
         try {
             if (!isWorking(token)) {
-                throw state.isInDoubt()
+                throw state().isInDoubt()
                         ? Rejections.unreadable(transaction)
                         : Rejections.transactionOver(transaction, "The branch ended while a query was using it");
             }
-            cancelRead = cancel;
+            lock.readCallBegan(cancel);
             return call.run();
         } finally {
-            cancelRead = null;
+            lock.readCallEnded();
             lock.unlock();
         }
     }
@@ -327,13 +296,14 @@ public final class LiveBranch {
     public boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks, CacheChanges changes) {
         return withLock(() -> {
             endedUnits.add(callbacks, changes);
-            if (unit == null) { // The deadline has ended it.
-                completeUnitsIfOver();
+            boolean disconnectedAtDeadline = unit == null;
+            if (disconnectedAtDeadline) {
+                completeUnitsIfOver(); // The branch may have rolled back before these callbacks were added.
                 return false;
             }
             unit = null;
             perform(new BranchEvent.UnitEnded(failure == null, failure));
-            return canCommit();
+            return driver.canCommit();
         });
     }
 
@@ -349,19 +319,27 @@ public final class LiveBranch {
             if (dropped) {
                 return null;
             }
-            PendingOperation before = state.operation();
+            PendingOperation before = state().operation();
             BranchAction response = perform(new BranchEvent.MessageReceived(message));
-            PendingOperation now = state.operation();
-            boolean messageWaitsForUnit = now != null && now.awaitsUnit() && !now.equals(before);
-            if (!messageWaitsForUnit) {
-                return CompletableFuture.completedFuture(replyIn(response));
-            }
-            if (pendingReply != null) {
-                pendingReply.complete(Optional.empty()); // This message has superseded an earlier one.
-            }
-            pendingReply = new CompletableFuture<>();
-            return pendingReply;
+            return hasDeferredNewOperation(before)
+                    ? deferReply()
+                    : CompletableFuture.completedFuture(replyIn(response));
         });
+    }
+
+    /** Returns whether an operation waits for the running unit, other than one that was already waiting. */
+    private boolean hasDeferredNewOperation(@Nullable PendingOperation before) {
+        PendingOperation now = state().operation();
+        return now != null && now.awaitsUnit() && !now.equals(before);
+    }
+
+    /** Returns the reply that {@link #perform} completes after the unit. A superseded message gets no reply. */
+    private CompletableFuture<Optional<Reply>> deferReply() {
+        if (pendingReply != null) {
+            pendingReply.complete(Optional.empty());
+        }
+        pendingReply = new CompletableFuture<>();
+        return pendingReply;
     }
 
     private static Optional<Reply> replyIn(@Nullable BranchAction response) {
@@ -376,13 +354,11 @@ public final class LiveBranch {
      */
     public Optional<Vote> vote(@Nullable String token) {
         return withLock(() -> {
-            Work work = state.work();
+            Work work = state().work();
             if (work == null || work.running() || !Objects.equals(token, work.token())) {
                 return Optional.empty();
             }
-            if (standing == Standing.CALLED) {
-                standing = Standing.VOTED_EARLY;
-            }
+            orphanRisk.recordEarlyVote();
             BranchAction response = perform(new BranchEvent.VoteRequested());
             return Optional.of(response instanceof BranchAction.ReportVote reported ? reported.vote() : Vote.NO);
         });
@@ -413,42 +389,16 @@ public final class LiveBranch {
 
     /** Returns the event that the passage of time has caused, if there is one. */
     Optional<BranchEvent> dueEvent() {
-        return timers.dueEvent(state);
+        return timers.dueEvent(state());
     }
 
     /**
-     * Processes an event to completion, feeding the result of each action back as the next event.
+     * Processes an event under the lock, and then completes the ended units and the pending reply if they are due.
      *
      * @return the state machine's response to the source of the event, or null if there is none
      */
-    private @Nullable BranchAction perform(BranchEvent first) {
-        ParticipantBranch before = state;
-        BranchAction response = null;
-        for (BranchEvent event = first; event != null; ) {
-            BranchStep step = collaborators.readOnlyVotes().on(state, event, ParticipantBranch::on);
-            BranchLog.record(state, event, step);
-            state = step.next();
-            if (state.isInDoubt()) {
-                endedUnits.branchIsInDoubt();
-            }
-            event = null;
-            for (BranchAction action : step.actions()) {
-                switch (action) {
-                    case BranchAction.Reporting reporting -> event = execute(reporting);
-                    case BranchAction.RefuseWork rejection -> response = rejection;
-                    case BranchAction.ReportVote vote -> response = vote;
-                    case BranchAction.Reply reply -> response = reply;
-                    case BranchAction.GrantWork grant -> {}
-                    case BranchAction.CancelUnit cancel -> cancelUnit();
-                    case BranchAction.DisconnectUnit disconnect -> disconnectUnit();
-                    case BranchAction.QueryPeers inquiry -> inquire(inquiry);
-                    case BranchAction.ReportNotice report ->
-                        collaborators.notices().record(transaction, report.notice());
-                }
-            }
-        }
-        timers.stateChanged(before, state);
-        collaborators.recentAborts().record(state, response);
+    private @Nullable BranchAction perform(BranchEvent event) {
+        BranchAction response = driver.process(event);
         // Before the reply, so that whoever learns of the commit finds no obsolete entry in a cache.
         completeUnitsIfOver();
         if (pendingReply != null && unit == null) {
@@ -458,40 +408,39 @@ public final class LiveBranch {
         return response;
     }
 
-    private BranchEvent execute(BranchAction.Reporting action) {
-        if (!canCommit() && lock.isReadByOtherThread()) {
-            resource.preventReuse(); // That thread may still fetch the rows of an open result.
-        }
-        Supplier<BranchEvent> operation = () -> operations.execute(action, isolation, timers.deadline());
-        // An interrupt may prevent new work, but must not break off a prepare, commit or rollback.
-        return action instanceof BranchAction.BeginWork ? operation.get() : Interrupts.postponed(operation);
-    }
-
+    /** Runs the cache invalidations and the callbacks of the ended units, once the branch holds no work any more. */
     private void completeUnitsIfOver() {
-        if (!state.isInDoubt() && state.work() == null) {
-            endedUnits.complete(state);
+        if (!state().isInDoubt() && state().work() == null) {
+            endedUnits.complete(state());
         }
     }
 
-    private void disconnectUnit() {
-        LOG.warn("Rolling back a branch whose method is still running at the deadline: transaction={}", transaction);
-        Objects.requireNonNull(unit).disconnect();
-        unit = null;
-    }
+    /** Lets the driver act on the threads that use this branch. */
+    private final class DriverOwner implements BranchDriver.Owner {
 
-    private void cancelUnit() {
-        if (unit != null) {
-            unit.cancel();
+        @Override
+        public void cancelUnit() {
+            if (unit != null) {
+                unit.cancel();
+            }
         }
-    }
 
-    /** Sends inquiries to peers. Their replies arrive later as events. */
-    private void inquire(BranchAction.QueryPeers inquiry) {
-        long term = inquiry.term();
-        for (Member peer : inquiry.peers()) {
-            Message.Inquire message =
-                    new Message.Inquire(transaction, peer.participant(), term, /* fence= */ false, state.participant());
-            collaborators.peers().inquire(peer, message, reply -> dispatch(new BranchEvent.PeerReplied(term, reply)));
+        @Override
+        public void disconnectUnit() {
+            LOG.warn(
+                    "Rolling back a branch whose method is still running at the deadline: transaction={}", transaction);
+            Objects.requireNonNull(unit).disconnect();
+            unit = null;
+        }
+
+        @Override
+        public boolean isReadByOtherThread() {
+            return lock.isReadByOtherThread();
+        }
+
+        @Override
+        public void dispatch(BranchEvent event) {
+            LiveBranch.this.dispatch(event);
         }
     }
 }

@@ -129,27 +129,31 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     private void handle(Message key, Message message, CompletableFuture<Optional<Reply>> result) {
+        // The reply may have to wait for a unit of work to end, so do not block here.
+        CompletableFuture<Void> unused = deliver(message).thenAccept(reply -> {
+            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original))
+                    .flatMap(original -> passGate(message, original));
+            inProgress.remove(key);
+            result.complete(finalReply);
+        });
+    }
+
+    /** Passes the message to its branch. If that is not possible, the reply is empty, so that the sender retries. */
+    private CompletableFuture<Optional<Reply>> deliver(Message message) {
         permits.acquireUninterruptibly();
-        CompletableFuture<Optional<Reply>> pendingReply = CompletableFuture.completedFuture(Optional.empty());
         try {
             if (message instanceof Message.Commit && !hasWorkedHere(message.transaction())) {
                 commitGate.beforeForeignCommit();
             }
             if (registerIncarnationIfNeeded(message)) {
-                pendingReply = branches.receive(message);
+                return branches.receive(message);
             }
         } catch (RuntimeException e) {
             logFailure(message, e);
         } finally {
             permits.release();
         }
-        // The reply may have to wait for a unit of work to end, so do not block here.
-        CompletableFuture<Void> unused = pendingReply.thenAccept(reply -> {
-            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original))
-                    .flatMap(original -> passGate(message, original));
-            inProgress.remove(key);
-            result.complete(finalReply);
-        });
+        return CompletableFuture.completedFuture(Optional.empty());
     }
 
     /** Returns false if the branch's work may have been done by another instance, or before a restart. */

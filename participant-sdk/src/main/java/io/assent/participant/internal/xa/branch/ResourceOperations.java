@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Executes the actions of one branch's state machine on the resource, and returns each result to {@link LiveBranch} as
- * the next event.
+ * Executes the actions of one branch's state machine on the resource, and returns each result to {@link BranchDriver}
+ * as the next event.
  *
  * <p>The prepare, commit and rollback are traced as Micrometer observations. Their parent is the first call that
  * worked in the branch, because coordinators do not propagate traces. After a restart that call is unknown, and nothing
