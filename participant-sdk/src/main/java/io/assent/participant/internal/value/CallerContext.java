@@ -93,7 +93,12 @@ public record CallerContext(ListableBeanFactory beans) {
                 .runWith(next.getValue().asString(), () -> bind(values, call));
     }
 
-    /** Returns an executor that runs each task synchronously, with the values that this thread has now. */
+    /**
+     * Returns an executor that runs each task synchronously, with the values that this thread has now.
+     *
+     * <p>It never binds them on this thread, because unbinding them after the task would remove the thread's own. If
+     * those have changed meanwhile, this thread waits while another one runs the task.
+     */
     public Executor carry() {
         String stored = captureIfAvailable();
         Thread caller = Thread.currentThread();
@@ -103,7 +108,7 @@ public record CallerContext(ListableBeanFactory beans) {
             } else if (stored.equals(captureIfAvailable())) {
                 task.run();
             } else {
-                runOnOtherThread(stored, task); // Unbinding a value here would remove the caller's own.
+                runOnOtherThread(stored, task);
             }
         };
     }

@@ -1,174 +1,130 @@
 package io.assent.participant.internal.value;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import java.io.StringWriter;
 import java.lang.reflect.Modifier;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
-import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationConfig;
-import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.AnyGetterWriter;
 import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
-import tools.jackson.databind.ser.std.StdSerializer;
 
 /**
- * The mappers that write equal values as equal text, which {@link ValueHashes} then hashes. They sort sets. They omit
- * computed properties, which may depend on the time, and null properties, which another release may lack. Only the JSON
- * of {@link #READABLE} is read back.
+ * The mappers that write equal values as equal text. {@link ValueHashes} hashes that text to recognize the retry of a
+ * saga step. Ordinary JSON can differ in a retry, so the mapper of a hash has three rules:
+ *
+ * <ul>
+ *   <li>It sorts maps, and {@linkplain CanonicalSetSerializer sets}.
+ *   <li>It omits null properties, which another release of the application may lack.
+ *   <li>It omits computed properties, such as {@code getAge()}, which may depend on the time.
+ * </ul>
+ *
+ * <p>There is one constant for each kind of hash. The hashes are stored, so if the output of a constant changed, a
+ * retry could fail to match the record of an earlier release.
  */
 final class CanonicalMapper {
 
-    private static final AnnotationIntrospector DECLARED_FORMATS =
-            FallbackMapper.INSTANCE.serializationConfig().getAnnotationIntrospector();
+    /** Names the subtype of a sealed interface, and writes a time in the pattern of its {@code @JsonFormat}. */
+    private static final AnnotationIntrospector FORMATTED_TIMES = annotationsOf(FallbackMapper.INSTANCE);
 
-    private static final AnnotationIntrospector WITHOUT_PATTERNS = AnnotationIntrospector.pair(
-            ExactTimeMapper.INSTANCE.serializationConfig().getAnnotationIntrospector(), DECLARED_FORMATS);
+    /** Overrides those patterns, which can drop a part of a time, and otherwise does the same. */
+    private static final AnnotationIntrospector EXACT_TIMES =
+            AnnotationIntrospector.pair(annotationsOf(ExactTimeMapper.INSTANCE), FORMATTED_TIMES);
 
-    /** Writes times in their declared format, as release 0.0.9 did. */
-    static final JsonMapper FORMATTED_TIMES = create(DECLARED_FORMATS, new OnlyFields());
+    /** For {@link ValueHashes#digest}, which release 0.0.9 compares. That release wrote times in their patterns. */
+    static final JsonMapper FOR_DIGEST = create(FORMATTED_TIMES, new OnlyFields());
 
-    /** Writes times in full. */
-    static final JsonMapper EXACT_TIMES = create(WITHOUT_PATTERNS, new OnlyFields());
+    /** For {@link ValueHashes#earlierDigest}, which must also reproduce how release 0.0.9 wrote sets. */
+    static final ObjectWriter FOR_EARLIER_DIGEST = CanonicalSetSerializer.withSeparateElements(FOR_DIGEST.writer());
 
-    /** Writes times in full, and only the properties that JSON can set. */
-    static final JsonMapper SETTABLE_PROPERTIES = create(WITHOUT_PATTERNS, new OnlySettable());
+    /** For the first hash of a {@link ValueHashes#fingerprint}. */
+    static final JsonMapper FOR_FINGERPRINT = create(EXACT_TIMES, new OnlyFields());
 
-    /** Calls only the getters that {@link #EXACT_TIMES} calls, but keeps sets and nulls, so that its JSON can be read. */
-    static final JsonMapper READABLE = ReadOnceMapper.INSTANCE
-            .rebuild()
-            .annotationIntrospector(WITHOUT_PATTERNS)
-            .addModule(new SimpleModule("readable").setSerializerModifier(new OnlyFields()))
-            .build();
+    /** For the second hash, if {@link FieldDigest} has skipped a field that may hold data. */
+    static final JsonMapper FOR_FIELD_DIGEST = create(EXACT_TIMES, new OnlySettable());
 
     /**
-     * Writes each element of a set without regard to the object IDs that are already assigned, as release 0.0.9 did. If the
-     * elements refer back to their owner, that repeats the whole value for each.
+     * For the copy whose fields give the second hash. It calls only the getters that {@link #FOR_FINGERPRINT} calls, but
+     * keeps sets and nulls as they are, so that its JSON can be read back.
      */
-    static final ObjectWriter SEPARATE_ELEMENTS =
-            FORMATTED_TIMES.writer().withAttribute(Attribute.SEPARATE_ELEMENTS, true);
-
-    private enum Attribute {
-
-        /** Set by the writer of the same name. */
-        SEPARATE_ELEMENTS,
-
-        /** Set while the element of a set is written. */
-        INSIDE_SET
-    }
+    static final JsonMapper FOR_COPY = ReadOnceMapper.INSTANCE
+            .rebuild()
+            .annotationIntrospector(EXACT_TIMES)
+            .addModule(new SimpleModule("copy").setSerializerModifier(new OnlyFields()))
+            .build();
 
     private CanonicalMapper() {}
 
-    private static JsonMapper create(AnnotationIntrospector annotations, ValueSerializerModifier selection) {
+    private static AnnotationIntrospector annotationsOf(JsonMapper mapper) {
+        return mapper.serializationConfig().getAnnotationIntrospector();
+    }
+
+    /** Extends {@link ReadOnceMapper}, which sorts maps, and does not consume the application's streams. */
+    private static JsonMapper create(AnnotationIntrospector annotations, ValueSerializerModifier propertyFilter) {
         return ReadOnceMapper.INSTANCE
                 .rebuild()
                 .annotationIntrospector(annotations)
                 .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
                 .addModule(new SimpleModule("canonical")
-                        .addSerializer(new SortedElements())
-                        .setSerializerModifier(selection))
+                        .addSerializer(new CanonicalSetSerializer())
+                        .setSerializerModifier(propertyFilter))
                 .build();
     }
 
-    /** Omits the properties that have no field, no setter and no constructor parameter. */
+    /** Treats a property as computed if the class has no field of the same name. */
+    private static final class OnlyFields extends ValueSerializerModifier {
+
+        @Override
+        public List<BeanPropertyWriter> changeProperties(
+                SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
+            Set<String> fields = fieldNames(bean.getBeanClass());
+            List<String> backedByField = bean.get().findProperties().stream()
+                    .filter(property -> fields.contains(property.getInternalName()))
+                    .map(BeanPropertyDefinition::getName)
+                    .toList();
+            // If a field is left over, any other property could be its getter, whose data the hash must include.
+            boolean everyFieldHasProperty = backedByField.size() == fields.size();
+            if (everyFieldHasProperty) {
+                properties.removeIf(property -> !backedByField.contains(property.getName()));
+            }
+            return properties;
+        }
+
+        private static Set<String> fieldNames(Class<?> type) {
+            Set<String> names = new HashSet<>();
+            ReflectionUtils.doWithFields(
+                    type,
+                    field -> names.add(field.getName()),
+                    field -> !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()));
+            return names;
+        }
+    }
+
+    /** Treats a property as computed if JSON cannot set it. The entries of a {@code @JsonAnyGetter} are kept. */
     private static final class OnlySettable extends ValueSerializerModifier {
 
         @Override
         public List<BeanPropertyWriter> changeProperties(
                 SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
             List<String> computed = bean.get().findProperties().stream()
-                    .filter(property ->
-                            !property.hasField() && !property.hasSetter() && !property.hasConstructorParameter())
+                    .filter(property -> !isSettable(property))
                     .map(BeanPropertyDefinition::getName)
                     .toList();
             properties.removeIf(
                     property -> !(property instanceof AnyGetterWriter) && computed.contains(property.getName()));
             return properties;
         }
-    }
 
-    /**
-     * Omits the properties that have no field of the same name, but only if every field has a property. Otherwise such a
-     * property could be the getter of a field with another name.
-     */
-    private static final class OnlyFields extends ValueSerializerModifier {
-
-        @Override
-        public List<BeanPropertyWriter> changeProperties(
-                SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
-            Set<String> fields = new HashSet<>();
-            ReflectionUtils.doWithFields(
-                    bean.getBeanClass(),
-                    field -> fields.add(field.getName()),
-                    field -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0);
-            List<String> stored = bean.get().findProperties().stream()
-                    .filter(property -> fields.contains(property.getInternalName()))
-                    .map(BeanPropertyDefinition::getName)
-                    .toList();
-            if (stored.size() == fields.size()) {
-                properties.removeIf(property -> !stored.contains(property.getName()));
-            }
-            return properties;
-        }
-    }
-
-    /** Writes a set as the sorted list of its elements' JSON texts. */
-    private static final class SortedElements extends StdSerializer<Set<?>> {
-
-        SortedElements() {
-            super(Set.class);
-        }
-
-        @Override
-        public void serialize(Set<?> set, JsonGenerator output, SerializationContext context) {
-            if (isSortable(set, context)) {
-                context.writeValue(
-                        output,
-                        set.stream()
-                                .map(element -> textOf(element, context))
-                                .sorted()
-                                .toList());
-            } else {
-                context.writeValue(output, set.toArray());
-            }
-        }
-
-        /**
-         * A set within a set is sorted only if its elements are simple values. Sorting writes each element with a generator
-         * of its own, so a cycle through nested sets would never reach Jackson's depth limit, and overflow the stack.
-         */
-        private static boolean isSortable(Set<?> set, SerializationContext context) {
-            return context.getAttribute(Attribute.INSIDE_SET) == null
-                    || set.stream()
-                            .allMatch(element -> element == null || BeanUtils.isSimpleValueType(element.getClass()));
-        }
-
-        private static String textOf(@Nullable Object element, SerializationContext context) {
-            if (context.getAttribute(Attribute.SEPARATE_ELEMENTS) != null) {
-                return SEPARATE_ELEMENTS
-                        .withAttribute(Attribute.INSIDE_SET, true)
-                        .writeValueAsString(element);
-            }
-            Object outer = context.getAttribute(Attribute.INSIDE_SET);
-            context.setAttribute(Attribute.INSIDE_SET, true);
-            StringWriter text = new StringWriter();
-            try (JsonGenerator separate = context.createGenerator(text)) {
-                context.writeValue(separate, element);
-            } finally {
-                context.setAttribute(Attribute.INSIDE_SET, outer);
-            }
-            return text.toString();
+        private static boolean isSettable(BeanPropertyDefinition property) {
+            return property.hasField() || property.hasSetter() || property.hasConstructorParameter();
         }
     }
 }

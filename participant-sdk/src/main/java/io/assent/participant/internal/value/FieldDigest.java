@@ -45,7 +45,7 @@ final class FieldDigest {
         FieldDigest fields = new FieldDigest(json);
         String digest = fields.digest(value);
         // An ignored field can hold the data of other properties, as the map of a @JsonAnyGetter does.
-        return fields.skippedField ? digest + CanonicalMapper.SETTABLE_PROPERTIES.writeValueAsString(value) : digest;
+        return fields.skippedField ? digest + CanonicalMapper.FOR_FIELD_DIGEST.writeValueAsString(value) : digest;
     }
 
     private String digest(@Nullable Object value) {

@@ -31,7 +31,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
      * first can differ in a retry if a getter depends on the time, and the second if a deployment has renamed a field.
      */
     public List<String> fingerprint(@Nullable Object value) {
-        String json = hash(canonicalText(value, CanonicalMapper.EXACT_TIMES.writer()));
+        String json = hash(canonicalText(value, CanonicalMapper.FOR_FINGERPRINT.writer()));
         return fieldsOf(value).map(fields -> List.of(json, hash(fields))).orElse(List.of(json));
     }
 
@@ -48,7 +48,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
      * computed getters must not run: one could consume a stream, or cache a total that the step is about to change.
      */
     private Optional<String> fieldsOfCopy(@Nullable Object value) {
-        ObjectWriter writer = CanonicalMapper.READABLE.writerFor(codec.type());
+        ObjectWriter writer = CanonicalMapper.FOR_COPY.writerFor(codec.type());
         String json = writer.writeValueAsString(value);
         if (json.length() > JsonCodec.MAX_LENGTH) {
             return Optional.empty(); // The comparison of two sets can take quadratic time.
@@ -66,7 +66,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
 
     /** Returns a hash of the value's canonical JSON. All values that cannot be written as JSON have the same hash. */
     public String digest(@Nullable Object value) {
-        return hash(canonicalText(value, CanonicalMapper.FORMATTED_TIMES.writer()));
+        return hash(canonicalText(value, CanonicalMapper.FOR_DIGEST.writer()));
     }
 
     /**
@@ -77,7 +77,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
         return hash(
                 salt.isEmpty()
                         ? textOf(value, ReadOnceMapper.INSTANCE.writer())
-                        : canonicalText(value, CanonicalMapper.SEPARATE_ELEMENTS));
+                        : canonicalText(value, CanonicalMapper.FOR_EARLIER_DIGEST));
     }
 
     /**
