@@ -95,8 +95,8 @@ abstract class OutsideConnection extends InterceptedConnection {
     /** Runs a statement of a thread without a distributed transaction, which may be that of a saga step. */
     private @Nullable Object executeLocally(Call call) throws Throwable {
         WriteConfinement.check(target, call.sql(), dataSource.name(), rules::mayChange);
-        restrictTransaction();
-        readOnlySession.set(false);
+        restrictTransaction(); // Restricts nothing here, but settles that the open transaction may write.
+        readOnlySession.set(false); // An earlier statement in a distributed transaction may have switched it.
         return deadline.execute(call.statement(), call::proceed);
     }
 
@@ -116,6 +116,7 @@ abstract class OutsideConnection extends InterceptedConnection {
         if (effect != SqlEffect.TOUCHES_NO_ROW) {
             restrictTransaction();
         }
+        // In auto-commit mode there is no transaction to restrict, so the whole session becomes read-only if needed.
         boolean mayWriteUnseen = driverExposed || (effect == SqlEffect.READS && text.callsFunctions());
         readOnlySession.set(mayWriteUnseen && !rules.mayChange());
         try {
@@ -148,9 +149,10 @@ abstract class OutsideConnection extends InterceptedConnection {
 
     @Override
     public void commit() throws SQLException {
-        if (driverExposed
+        boolean mayHaveWrittenUnseen = driverExposed
                 && !target.isReadOnly()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+        if (mayHaveWrittenUnseen) {
             rules.rejectChange("commit() of an unwrapped connection");
         }
         restrictionDecided = false;

@@ -51,29 +51,61 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         });
     }
 
-    /** Compares the entry that has opened one connection with the entry that its statements would use without the SDK. */
+    /** Tracks the entry that the statements of one connection would use without the SDK. */
+    private static final class Selection {
+
+        private final SpringRouter guard;
+
+        /** Null if the application has selected none. */
+        private volatile @Nullable DataSource entry;
+
+        /** Whether the application's own transaction has had a statement, at which a lazy proxy fixes the entry. */
+        private volatile boolean fixed;
+
+        Selection(SpringRouter guard) {
+            this.guard = guard;
+        }
+
+        /** Selects the entry for the next statement by the thread's key, unless the transaction has fixed one. */
+        @Nullable
+        DataSource select(boolean begunByApplication) {
+            if (!fixed || !begunByApplication) {
+                entry = guard.selectedEntry();
+            }
+            return entry;
+        }
+
+        /**
+         * Records a statement that has passed the check.
+         *
+         * @param ofApplicationsTransaction whether it is the application's statement in a transaction of its own
+         */
+        void statementPassed(boolean ofApplicationsTransaction) {
+            fixed = ofApplicationsTransaction;
+        }
+    }
+
+    /** Compares the entry that has opened one connection with the {@link Selection} for each of its statements. */
     private static final class EntryCheck implements RoutedConnection.StatementCheck {
 
         private final SpringRouter guard;
         private final Connection connection;
+        private final Selection selection;
 
         /** Whether the connection was opened before its transaction became active, as without a lazy proxy. */
         private final boolean openedAtBegin;
 
-        /** The entry that has opened the connection, or null if that is unknown. */
+        /**
+         * The entry that has opened the connection, or null if that is unknown. The key may change with every reading,
+         * so it is read only in a distributed transaction, or when a saga step begins.
+         */
         private volatile @Nullable DataSource opened;
-
-        /** The entry that the statements would use without the SDK, or null if the application has selected none. */
-        private volatile @Nullable DataSource selected;
-
-        /** Whether the application's own transaction has had a statement, at which a lazy proxy fixes the entry. */
-        private volatile boolean selectionFixed;
 
         EntryCheck(SpringRouter guard, Connection connection, boolean openedAtBegin) {
             this.guard = guard;
             this.connection = connection;
+            this.selection = new Selection(guard);
             this.openedAtBegin = openedAtBegin;
-            // The key is read only in a distributed transaction or a step, because it may change with every reading.
             this.opened = TransactionContext.current() == null ? null : guard.selectedOrDefaultEntry();
         }
 
@@ -85,31 +117,25 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
                 opened = guard.selectedOrDefaultEntry();
             }
             boolean begunByApplication = EnclosingTransaction.isBegunByApplication();
-            if (openedAtBegin && begunByApplication) {
-                return; // Without the SDK, that transaction would also keep this connection.
+            boolean sameConnectionWithoutSdk = openedAtBegin && begunByApplication;
+            WatchedDataSource actual = sameConnectionWithoutSdk ? null : guardedSource(connection);
+            if (actual != null) {
+                rejectOtherDatabase(selection.select(begunByApplication), actual, sql);
+                selection.statementPassed(begunByApplication && !stepIsBeginning);
             }
-            WatchedDataSource actual = guardedSource(connection);
-            if (actual == null) {
-                return;
-            }
-            boolean keepsSelection = selectionFixed && begunByApplication;
-            if (!keepsSelection) {
-                selected = guard.selectedEntry();
-            }
-            if (selectsOtherDatabase(actual, sql)) {
-                throw guard.otherDatabaseError(actual);
-            }
-            selectionFixed = begunByApplication && !stepIsBeginning;
         }
 
-        /** An entry without a known URL cannot be compared, and passes. */
-        private boolean selectsOtherDatabase(WatchedDataSource actual, String sql) throws SQLException {
-            DataSource wanted = selected;
+        private void rejectOtherDatabase(@Nullable DataSource wanted, WatchedDataSource actual, String sql)
+                throws SQLException {
             DataSource used = opened;
-            return wanted != null
-                    && !wanted.equals(used)
-                    && PoolSettings.of(wanted).url() != null
-                    && !actual.canReplace(wanted, used, connection, sql);
+            if (wanted == null || wanted.equals(used)) {
+                return;
+            }
+            // An entry without a known URL cannot be compared, and passes.
+            boolean comparable = PoolSettings.of(wanted).url() != null;
+            if (comparable && !actual.canReplace(wanted, used, connection, sql)) {
+                throw guard.otherDatabaseError(actual);
+            }
         }
     }
 

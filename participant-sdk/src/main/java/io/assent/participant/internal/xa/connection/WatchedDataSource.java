@@ -118,19 +118,24 @@ public final class WatchedDataSource {
      *
      * @param selected the router's entry that the application has selected for the statement
      * @param opened the router's entry that has opened the connection, or null if that is unknown
+     * @throws io.assent.participant.WorkOutsideBranchException if the application has selected a replica for a write
      */
     boolean canReplace(DataSource selected, @Nullable DataSource opened, Connection connection, String sql)
             throws SQLException {
         Owner own = owner;
-        if (!RoutedPools.hasSamePool(selected, target)) {
-            if (own == null || !hasReplica(selected)) {
+        boolean samePool = RoutedPools.hasSamePool(selected, target);
+        if (own == null) {
+            return samePool; // Replicas and tenants are recognized only for a participant's database.
+        }
+        if (!samePool) {
+            if (!hasReplica(selected)) {
                 return false;
             }
             if (SqlEffect.of(sql) == SqlEffect.CHANGES) {
                 own.pools().checkWrite(selected);
             }
         }
-        return own == null || opened == null || own.tenants().hasSameTenant(selected, opened, connection);
+        return opened == null || own.tenants().hasSameTenant(selected, opened, connection);
     }
 
     /** Returns whether the connection comes from a data source that is no participant's. */
@@ -237,7 +242,7 @@ public final class WatchedDataSource {
             closeAndRejectIfReplica(connection);
         }
         if (wraps(connection, WatchedDataSource.class)) {
-            return connection;
+            return connection; // An intercepted data source behind this one has already applied its rules.
         }
         if (inUnit) {
             connection.close();

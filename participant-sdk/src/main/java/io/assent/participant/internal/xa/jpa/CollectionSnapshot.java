@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * they differed from those when the entity was saved.
  *
  * @param instance the collection that the entity held
- * @param saved that copy of its elements, or null
+ * @param saved the elements that were saved, or null if no change to the collection has been saved
  */
 record CollectionSnapshot(
         CollectionPersister persister,
@@ -49,20 +49,28 @@ record CollectionSnapshot(
         List<Object> loaded = current instanceof PersistentCollection<?> persistent
                 ? elements(persistent.getStoredSnapshot())
                 : List.of();
-        // An element that was removed from the collection would have been deleted, but its row is as before.
-        boolean hasUndeletedOrphan = persister.hasOrphanDelete()
-                && loaded.stream().anyMatch(each -> isUntouched.test(each) && !elements.contains(each));
-        if (hasUndeletedOrphan) {
+        if (persister.hasOrphanDelete() && hasUndeletedOrphan(loaded, elements, isUntouched)) {
             return true;
         }
         if (persister.isInverse()) {
             // The other side owns the collection. Only an element that was never saved would be lost.
-            return elements.stream()
-                    .filter(isUnknown)
-                    .anyMatch(element -> loaded.stream().noneMatch(each -> each == element));
+            return hasUnsavedElement(loaded, elements, isUnknown);
         }
         boolean isStillNull = current == null && instance == null;
         return !areSame(elements, saved, persister) && !isStillNull;
+    }
+
+    /** Returns whether an element has been removed, but its row is as before, although saving would have deleted it. */
+    private static boolean hasUndeletedOrphan(
+            List<Object> loaded, List<Object> current, Predicate<Object> isUntouched) {
+        return loaded.stream().anyMatch(each -> isUntouched.test(each) && !current.contains(each));
+    }
+
+    /** Returns whether an element has been added that no session has loaded or saved. */
+    private static boolean hasUnsavedElement(List<Object> loaded, List<Object> current, Predicate<Object> isUnknown) {
+        return current.stream()
+                .filter(isUnknown)
+                .anyMatch(element -> loaded.stream().noneMatch(each -> each == element));
     }
 
     /** Returns whether the value is one of Hibernate's collections, and unchanged since Hibernate took its snapshot. */

@@ -128,12 +128,14 @@ final class EntitySnapshots {
      */
     boolean onlyReverts(Object entity, @Nullable Object @Nullable [] stored) {
         Snapshot snapshot = snapshots.get(entity);
-        if (snapshot == null
-                || stored == null
-                || everMerged.contains(entity)
-                || changedProperty(entity, snapshot) != null) {
+        if (snapshot == null || stored == null) {
             return false;
         }
+        boolean unmodified = !everMerged.contains(entity) && changedProperty(entity, snapshot) == null;
+        return unmodified && rowDiffersFrom(snapshot, stored);
+    }
+
+    private static boolean rowDiffersFrom(Snapshot snapshot, @Nullable Object[] stored) {
         Type[] types = snapshot.persister().getPropertyTypes();
         for (int i = 0; i < types.length; i++) {
             Object before = snapshot.values().get(i);
@@ -155,8 +157,11 @@ final class EntitySnapshots {
     /** Returns whether the session has another instance of the entity's row, with a change that is not flushed yet. */
     boolean hasModifiedCopy(Object entity, SessionImplementor session) {
         Snapshot own = snapshots.get(entity);
-        Object id = own == null ? null : own.persister().getIdentifierMapping().getIdentifier(entity);
-        if (own == null || id == null) {
+        if (own == null) {
+            return false;
+        }
+        Object id = own.persister().getIdentifierMapping().getIdentifier(entity);
+        if (id == null) {
             return false;
         }
         Object managed = session.getPersistenceContext().getEntity(session.generateEntityKey(id, own.persister()));
@@ -214,9 +219,7 @@ final class EntitySnapshots {
             Object before = snapshot.values().get(i);
             boolean changed = before instanceof CollectionSnapshot collection
                     ? collection.hasUnsavedChange(current[i], copies::isUntouched, this::isUnknown)
-                    : isSetByApplication(persister, i)
-                            && before != LazyPropertyInitializer.UNFETCHED_PROPERTY
-                            && !isSame(types[i], before, current[i]);
+                    : isSetByApplication(persister, i) && isKnownToDiffer(types[i], before, current[i]);
             if (changed) {
                 return persister.getPropertyNames()[i];
             }
@@ -230,8 +233,12 @@ final class EntitySnapshots {
                 && !(persister.isVersioned() && property == persister.getVersionPropertyIndex());
     }
 
-    private static boolean isSame(Type type, @Nullable Object before, @Nullable Object current) {
-        return type.isEntityType() ? unproxied(before) == unproxied(current) : type.isSame(before, current);
+    /** Compares a property with its snapshot, unless the property was lazy and had not been fetched. */
+    private static boolean isKnownToDiffer(Type type, @Nullable Object before, @Nullable Object current) {
+        if (before == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
+            return false;
+        }
+        return type.isEntityType() ? unproxied(before) != unproxied(current) : !type.isSame(before, current);
     }
 
     private static @Nullable Object unproxied(@Nullable Object entity) {

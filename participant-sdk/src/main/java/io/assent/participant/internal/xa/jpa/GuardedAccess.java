@@ -33,13 +33,13 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
     }
 
     /** Records a change of the entry if this thread writes in a branch, and returns whether it does. */
-    final boolean recordChange(Object key) {
+    final boolean recordIfInBranch(Object key) {
         return guard.recordChange(new Entry(target, key));
     }
 
     /** Removes the entry if this thread writes in a branch, and returns whether it does. */
-    final boolean removeInBranch(SharedSessionContractImplementor session, Object key) {
-        boolean inBranch = recordChange(key);
+    final boolean removeIfInBranch(SharedSessionContractImplementor session, Object key) {
+        boolean inBranch = recordIfInBranch(key);
         if (inBranch) {
             remove(session, key);
         }
@@ -47,7 +47,7 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
     }
 
     /** Unlocks the entry at the outcome if this thread writes in a branch, and returns whether it does. */
-    final boolean deferUnlock(SharedSessionContractImplementor session, Object key, @Nullable SoftLock lock) {
+    final boolean deferUnlockIfInBranch(SharedSessionContractImplementor session, Object key, @Nullable SoftLock lock) {
         return guard.defer(() -> target.unlockItem(session, key, lock));
     }
 
@@ -91,7 +91,7 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
 
     @Override
     public SoftLock lockItem(SharedSessionContractImplementor session, Object key, Object version) {
-        recordChange(key);
+        recordIfInBranch(key);
         return target.lockItem(session, key, version);
     }
 
@@ -152,20 +152,22 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
 
         @Override
         public boolean insert(SharedSessionContractImplementor session, Object key, Object value, Object version) {
-            return !recordChange(key) && target.insert(session, key, value, version);
+            return !recordIfInBranch(key) && target.insert(session, key, value, version);
         }
 
         @Override
         public boolean afterInsert(SharedSessionContractImplementor session, Object key, Object value, Object version) {
-            return !recordChange(key) && target.afterInsert(session, key, value, version);
+            return !recordIfInBranch(key) && target.afterInsert(session, key, value, version);
         }
 
         @Override
         public boolean update(
                 SharedSessionContractImplementor session, Object key, Object value, Object version, Object previous) {
-            // A read-only cache rejects the update, as it does in a local transaction.
-            return (getAccessType() == AccessType.READ_ONLY || !removeInBranch(session, key))
-                    && target.update(session, key, value, version, previous);
+            if (getAccessType() == AccessType.READ_ONLY) {
+                // The cache rejects the update, as it does in a local transaction.
+                return target.update(session, key, value, version, previous);
+            }
+            return !removeIfInBranch(session, key) && target.update(session, key, value, version, previous);
         }
 
         @Override
@@ -176,7 +178,8 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
                 Object version,
                 Object previous,
                 SoftLock lock) {
-            return !deferUnlock(session, key, lock) && target.afterUpdate(session, key, value, version, previous, lock);
+            return !deferUnlockIfInBranch(session, key, lock)
+                    && target.afterUpdate(session, key, value, version, previous, lock);
         }
     }
 
@@ -200,22 +203,22 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
 
         @Override
         public boolean insert(SharedSessionContractImplementor session, Object key, Object value) {
-            return !recordChange(key) && target.insert(session, key, value);
+            return !recordIfInBranch(key) && target.insert(session, key, value);
         }
 
         @Override
         public boolean afterInsert(SharedSessionContractImplementor session, Object key, Object value) {
-            return !recordChange(key) && target.afterInsert(session, key, value);
+            return !recordIfInBranch(key) && target.afterInsert(session, key, value);
         }
 
         @Override
         public boolean update(SharedSessionContractImplementor session, Object key, Object value) {
-            return !removeInBranch(session, key) && target.update(session, key, value);
+            return !removeIfInBranch(session, key) && target.update(session, key, value);
         }
 
         @Override
         public boolean afterUpdate(SharedSessionContractImplementor session, Object key, Object value, SoftLock lock) {
-            return !deferUnlock(session, key, lock) && target.afterUpdate(session, key, value, lock);
+            return !deferUnlockIfInBranch(session, key, lock) && target.afterUpdate(session, key, value, lock);
         }
     }
 
