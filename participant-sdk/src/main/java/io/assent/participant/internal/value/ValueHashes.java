@@ -53,7 +53,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
         if (json.length() > JsonCodec.MAX_LENGTH) {
             return Optional.empty(); // The comparison of two sets can take quadratic time.
         }
-        Object copy = codec.read(json);
+        Object copy = new JsonCodec(CanonicalMapper.FOR_COPY, codec.type(), codec.description()).read(json);
         // Writing the value may have initialized lazy fields, and the copy needs them too.
         writer.writeValue(Writer.nullWriter(), copy);
         return codec.isComparableCopy(value, copy) ? Optional.of(FieldDigest.of(copy, codec.json())) : Optional.empty();

@@ -82,6 +82,8 @@ class ValueHashesTest {
 
     record Parcel(Set<String> tags, List<String> stops, Map<String, BigDecimal> fees, Date sent) {}
 
+    record Mixed(WithNote offer, Cart cart) {}
+
     record Before(int amount) {}
 
     record Renamed(@JsonProperty("amount") int cents) {}
@@ -113,7 +115,12 @@ class ValueHashesTest {
 
     static Stream<Object> valuesWhoseJsonChanges() {
         return Stream.of(
-                new Offer(), new WithNote(), new WithFlag(), new WithPassword().withPassword(), new WithRandomId());
+                new Offer(),
+                new WithNote(),
+                new WithFlag(),
+                new WithPassword().withPassword(),
+                new WithRandomId(),
+                new Mixed(new WithNote(), new Cart()));
     }
 
     @ParameterizedTest
