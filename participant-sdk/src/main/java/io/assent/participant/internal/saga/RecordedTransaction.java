@@ -45,6 +45,7 @@ final class RecordedTransaction {
      * What is known about one method.
      *
      * @param invoker joins or begins a transaction, and rolls back after every exception
+     * @param enclosing warns if an inner {@code @Transactional} method behaves differently because it joins this one
      * @param own the method's {@code @Transactional}, or null
      */
     private record Declaration(
@@ -123,16 +124,21 @@ final class RecordedTransaction {
         EnclosingTransaction entered = declaration.enclosing().enter(declaration.manager(), () -> connection);
         try (entered) {
             Object result = method.run();
-            Exception failure = isolation.failure();
-            if (failure != null) {
-                throw new UnexpectedRollbackException(
-                        invocation.getMethod().getName() + " returned normally, but its transaction had failed to"
-                                + " restart at another isolation level. Let the exception propagate.",
-                        failure);
-            }
+            rejectFailedRestart(invocation, isolation);
             return result;
         } finally {
-            isolation.markUsed();
+            isolation.markUsed(); // Rules out any restart after the method has ended.
+        }
+    }
+
+    /** After a failed restart, the transaction may lack the change of the row, so the method's work must not commit. */
+    private static void rejectFailedRestart(MethodInvocation invocation, IsolationControl isolation) {
+        Exception failure = isolation.failure();
+        if (failure != null) {
+            throw new UnexpectedRollbackException(
+                    invocation.getMethod().getName() + " returned normally, but its transaction had failed to"
+                            + " restart at another isolation level. Let the exception propagate.",
+                    failure);
         }
     }
 
@@ -142,9 +148,7 @@ final class RecordedTransaction {
      * exceptions.
      */
     void afterFlush(MethodInvocation invocation, OrmSupport orm, Runnable action) {
-        Object resource = declarations.get(invocation).manager() instanceof ResourceTransactionManager manager
-                ? TransactionSynchronizationManager.getResource(manager.getResourceFactory())
-                : null;
+        Object resource = boundResourceOf(declarations.get(invocation).manager());
         TransactionStatus status = TransactionAspectSupport.currentTransactionStatus();
         if (status.isRollbackOnly()) {
             return;
@@ -156,9 +160,18 @@ final class RecordedTransaction {
         }
     }
 
+    /** Returns the resource that the manager has bound to the thread, such as the holder of a persistence context. */
+    private static @Nullable Object boundResourceOf(PlatformTransactionManager manager) {
+        return manager instanceof ResourceTransactionManager resourceManager
+                ? TransactionSynchronizationManager.getResource(resourceManager.getResourceFactory())
+                : null;
+    }
+
     /**
      * Marks the method's own transaction for rollback if its rules would commit after this exception. That commit would
      * fail, and Spring would then replace the application's exception with one about the rollback.
+     *
+     * <p>This runs after the invoker has ended, so the current status is that of the method's {@code @Transactional}.
      */
     private void overrideRollbackRules(MethodInvocation invocation, Exception failure) {
         TransactionAttribute own = declarations.get(invocation).own();

@@ -67,12 +67,18 @@ public final class StepCallbacks {
             this.step = step;
         }
 
+        /** Forgets the progress of an earlier transaction, after which retry advice has called the method again. */
+        void resetProgress() {
+            claimed = false;
+            confirmed = false;
+        }
+
         /**
          * Deletes the record. This runs again if the transaction restarts at another isolation level, and another instance
-         * can have deleted the record in between.
+         * can have deleted the record in between. The method has begun by then and cannot be skipped, so that throws.
          */
         void claimRecord() {
-            if (table.claim(step.id())) {
+            if (table.deleteInTransaction(step.id())) {
                 claimed = true;
             } else if (claimed) {
                 throw new ConcurrencyFailureException("Another attempt has compensated the step \"" + step.step()
@@ -106,7 +112,7 @@ public final class StepCallbacks {
 
     /** Deletes the record of a step that can no longer be compensated. */
     public void release(Target target) {
-        find(target).ifPresent(step -> target.table().delete(step.id()));
+        awaitRecord(target).ifPresent(step -> target.table().delete(step.id()));
     }
 
     /**
@@ -115,7 +121,7 @@ public final class StepCallbacks {
      * @throws PermanentActionException if the compensation has failed permanently. Any other exception needs a retry
      */
     public void compensate(Target target) {
-        StepRecord step = find(target).orElse(null);
+        StepRecord step = awaitRecord(target).orElse(null);
         if (step == null) {
             return;
         }
@@ -132,11 +138,14 @@ public final class StepCallbacks {
                     + " committing. Remove any fallback or other advice that hides its failure or skips it.");
         }
         if (!attempt.confirmed) {
-            target.table().awaitReplication(); // For example, another instance has deleted the record.
+            // The deletion may be only on the primary so far, for example if another instance has made it. After a
+            // failover, the step would be in effect again, although the coordinator had been told otherwise.
+            target.table().awaitReplication();
         }
         observer.afterCompensation(step.step());
     }
 
+    /** Calls the compensation with the values that the step has stored from its thread, and explains its failure. */
     private void run(Attempt attempt, Compensation compensation) {
         ENTERING.set(attempt);
         try {
@@ -170,7 +179,8 @@ public final class StepCallbacks {
                 failure);
     }
 
-    private static Optional<StepRecord> find(Target target) {
+    /** Waits for a running step, and returns its record. An empty result means that the callback has nothing to do. */
+    private static Optional<StepRecord> awaitRecord(Target target) {
         Optional<StepRecord> step = target.table().awaitStep(target.id());
         if (step.isEmpty()) {
             target.table().awaitReplication(); // An earlier callback may have deleted the record only on the primary.
@@ -205,8 +215,7 @@ public final class StepCallbacks {
             return invocation.proceed();
         }
         ENTERING.remove();
-        attempt.claimed = false;
-        attempt.confirmed = false;
+        attempt.resetProgress();
         try {
             return transaction.run(invocation, () -> {
                 WriteConfinement confinement =
@@ -240,10 +249,12 @@ public final class StepCallbacks {
         String expected = step.schema();
         String schemaAtStart = table.currentSchema();
         MethodOutcomes.proceedAndRequireSuccess(invocation);
-        if (expected == null || schemaAtStart.equals(expected)) {
-            return;
+        if (expected == null) {
+            return; // The record names no schema.
         }
-        if (!table.currentSchema().equals(expected)) {
+        boolean ranInSchemaOfStep =
+                schemaAtStart.equals(expected) || table.currentSchema().equals(expected);
+        if (!ranInSchemaOfStep) {
             throw new PermanentActionException("The step \"" + step.step() + "\" ran in " + describe(expected)
                     + ", but its compensation ran in " + describe(schemaAtStart)
                     + " and was rolled back. Undo and settle this"

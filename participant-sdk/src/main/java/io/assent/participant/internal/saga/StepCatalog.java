@@ -18,7 +18,10 @@ public final class StepCatalog {
 
     private final Map<String, Step> steps;
     private final Map<String, StepSignature> compensations;
+
+    /** What each compensation takes from one of its current steps. One that has no current step is absent. */
     private final Map<BeanMethod, Binding> bindings;
+
     private final @Nullable String anyUser;
     private final boolean hasIdempotencyKeys;
 
@@ -26,17 +29,17 @@ public final class StepCatalog {
      * A {@link SagaStep} method.
      *
      * @param key distinguishes several runs of the step in one saga, or null if the step may run only once
-     * @param compensation the stored values that its compensation takes
+     * @param binding the stored values that its compensation takes
      */
     record Step(
             String name,
             @Nullable IdempotencyKeyExpression key,
             StepArguments arguments,
             StepResult result,
-            Binding compensation) {
+            Binding binding) {
 
         StepResult.Reader resultReader() {
-            return compensation.result() == null ? StepResult.Reader.RETRY_ONLY : StepResult.Reader.COMPENSATION;
+            return binding.result() == null ? StepResult.Reader.RETRY_ONLY : StepResult.Reader.COMPENSATION;
         }
     }
 
@@ -83,14 +86,23 @@ public final class StepCatalog {
     }
 
     private Binding bindingOf(StepSignature compensation, String stepName, String storedArguments) {
-        Step step = steps.get(stepName);
-        if (step != null) {
-            return step.compensation();
+        Step current = steps.get(stepName);
+        return current != null ? current.binding() : bindingOfFormerStep(compensation, storedArguments);
+    }
+
+    /**
+     * Returns what a compensation takes from the record of a step that has been renamed or removed. The signature of
+     * that step is gone, so the binding must normally be inferred from the stored arguments.
+     *
+     * <p>If those have names, the inference takes a last parameter that is not among them for the step's result. That
+     * is wrong for an argument that a later release has added. A compensation that also serves a current step, as it
+     * does after a rename, therefore keeps the binding that was checked at startup.
+     */
+    private Binding bindingOfFormerStep(StepSignature compensation, String storedArguments) {
+        Binding ofCurrentStep = bindings.get(compensation.source());
+        if (ofCurrentStep != null && StepArguments.hasNames(storedArguments)) {
+            return ofCurrentStep;
         }
-        // The compensation lists a name that no step has any more. If the step was renamed, its parameters still apply.
-        Binding ofRenamedStep = bindings.get(compensation.source());
-        return ofRenamedStep != null && StepArguments.hasNames(storedArguments)
-                ? ofRenamedStep
-                : compensation.bindTo(storedArguments);
+        return compensation.bindTo(storedArguments);
     }
 }

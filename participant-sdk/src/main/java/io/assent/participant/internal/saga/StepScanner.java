@@ -96,7 +96,7 @@ final class StepScanner {
                 SagaMethods.annotatedMethods(own).forEach(method -> add(new BeanMethod(bean, own, method)));
             }
         }
-        stepMethods.forEach((name, source) -> check(() -> pairWithCompensation(name, source)));
+        stepMethods.forEach((name, source) -> collectMistake(() -> pairWithCompensation(name, source)));
         throwMistakes();
         return new Findings(steps, compensations, bindings, anyUser, hasIdempotencyKeys);
     }
@@ -113,8 +113,8 @@ final class StepScanner {
         }
     }
 
-    /** Continues after a failed check, so that one start reports all mistakes. */
-    private void check(Runnable check) {
+    /** Runs a check and adds its failure to the {@link #mistakes}, so that one start reports all of them. */
+    private void collectMistake(Runnable check) {
         try {
             check.run();
         } catch (StartupRefusedException mistake) {
@@ -135,7 +135,7 @@ final class StepScanner {
         SagaStep step = AnnotatedElementUtils.findMergedAnnotation(method, SagaStep.class);
         Compensate compensate = AnnotatedElementUtils.findMergedAnnotation(method, Compensate.class);
         boolean onlySaga = step == null && compensate == null;
-        check(() -> InterceptionChecks.requireAdvisable(source, onlySaga));
+        collectMistake(() -> InterceptionChecks.requireAdvisable(source, onlySaga));
         if (compensate != null) {
             if (saga != null || step != null) {
                 mistakes.add(source.unusable("is both a compensation and a saga or step", "Use separate methods."));
@@ -143,10 +143,11 @@ final class StepScanner {
             addCompensation(source, compensate);
             return;
         }
-        check(() -> InterceptionChecks.rejectSelfInvocation(source));
+        collectMistake(() -> InterceptionChecks.rejectSelfInvocation(source));
         if (saga != null) {
             addSaga(source, saga);
             if (step == null) {
+                // If the method is a step too, its transaction is that of the step, which has a compensation.
                 rejectTransactionalSaga(source);
             }
         }
@@ -158,6 +159,7 @@ final class StepScanner {
     private void addSaga(BeanMethod source, Saga saga) {
         hasIdempotencyKeys |= !saga.idempotencyKey().isEmpty();
         try {
+            // Creating the settings validates them.
             SagaInterceptor.Settings unused =
                     SagaInterceptor.Settings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);
         } catch (IllegalArgumentException e) {
@@ -183,7 +185,7 @@ final class StepScanner {
     }
 
     private void addStep(BeanMethod source, SagaStep step) {
-        check(() -> checkNameAndTransaction(source, step.value()));
+        collectMistake(() -> checkNameAndTransaction(source, step.value()));
         if (step.outside() == BranchOutside.LOCAL && transactionOf(source) == null) {
             mistakes.add(source.unusable(
                     "has outside = LOCAL, but no transaction for callers without a saga", "Add @Transactional."));
@@ -227,7 +229,7 @@ final class StepScanner {
             mistakes.add(source.unusable("does not have the form of a compensation", "Name a step, and return void."));
         }
         for (String name : annotation.value()) {
-            check(() -> checkNameAndTransaction(source, name));
+            collectMistake(() -> checkNameAndTransaction(source, name));
             StepSignature other = compensations.putIfAbsent(name, StepSignature.of(source, name, json.get()));
             if (other != null) {
                 mistakes.add(duplicate(source, name, other.source()));

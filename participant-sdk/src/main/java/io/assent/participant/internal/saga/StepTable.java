@@ -129,7 +129,7 @@ public final class StepTable {
      */
     boolean lockIfAbsent(String id) {
         // The key stays locked after the deletion, and the transaction commits no row.
-        return insert(placeholder(id)) && claim(id);
+        return insert(placeholder(id)) && deleteInTransaction(id);
     }
 
     /** Returns a row that only occupies its key. It is never committed. */
@@ -155,7 +155,10 @@ public final class StepTable {
         }
     }
 
-    /** If the row is missing, the upsert inserts one without a name, which shows that. */
+    /**
+     * Returns whether the row has existed. The upsert succeeds in either case, but returns the name in the row, and a
+     * row that it has inserted itself has none.
+     */
     private boolean setResultByUpsert(String id, String result) throws SQLException {
         Connection connection = connection();
         String[] values = values(new StepRecord(id, "", "", "", null, "", result));
@@ -184,7 +187,7 @@ public final class StepTable {
     }
 
     /** Deletes the row in the thread's transaction, and returns whether it existed. */
-    boolean claim(String id) {
+    boolean deleteInTransaction(String id) {
         return translating(() -> execute(delete, id)) > 0;
     }
 
@@ -204,19 +207,21 @@ public final class StepTable {
      * @throws StillRunning if the step is still running
      */
     Optional<StepRecord> awaitStep(String id) {
-        String[] values = values(placeholder(id));
-        return find(id).or(() -> {
-            try {
-                probe("The step is still running.", insert, values);
-                return Optional.empty();
-            } catch (DuplicateKeyException committed) {
-                return find(id);
-            }
-        });
+        Optional<StepRecord> committed = find(id);
+        if (committed.isPresent()) {
+            return committed;
+        }
+        try {
+            probe("The step is still running.", insert, values(placeholder(id)));
+            return Optional.empty(); // The key is free, so no step is running.
+        } catch (DuplicateKeyException committedMeanwhile) {
+            return find(id);
+        }
     }
 
     /**
-     * Waits briefly for another instance that is compensating the step. {@link #claim} would wait without a limit.
+     * Waits briefly for another instance that is compensating the step. {@link #deleteInTransaction} would wait without
+     * a limit.
      *
      * @throws StillRunning if that compensation is still running
      */
@@ -228,13 +233,15 @@ public final class StepTable {
      * Waits for the lock of a row, by running a statement with a lock timeout and rolling it back.
      *
      * @param ifLocked the message of the {@link StillRunning} that is thrown after the timeout
+     * @throws DuplicateKeyException if the statement is an INSERT, and the row exists
      */
     private void probe(String ifLocked, String statement, String... values) {
         try {
             database.transactions().run(connection -> {
+                // Despite its name, this method applies the lock timeout to a DELETE too.
                 database.dialect().insert(connection, LOCK_TIMEOUT, statement, values);
                 connection.rollback();
-                return false;
+                return false; // The result is unused.
             });
         } catch (SQLException e) {
             if (database.dialect().isDuplicateKey(e)) {

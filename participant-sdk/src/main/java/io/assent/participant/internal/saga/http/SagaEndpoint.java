@@ -122,15 +122,21 @@ public final class SagaEndpoint extends HttpServlet {
             return new Answer(
                     HttpStatus.BAD_REQUEST, "Send " + method + " with the header " + SagaContext.HEADER + ".");
         }
-        return runIfAdmitted(path, () -> {
-            StepCallbacks.Target target =
-                    new StepCallbacks.Target(participant.table(), SagaContext.of(saga), path.rowId());
-            if (path.relation().equals("compensate")) {
-                callbacks.compensate(target);
-            } else if (path.relation().equals("forget") || !isNested(request, saga)) {
-                callbacks.release(target);
+        return runIfAdmitted(path, () -> dispatch(request, path, participant.table(), saga));
+    }
+
+    private void dispatch(HttpServletRequest request, CallbackPath path, StepTable table, String sagaUrl) {
+        StepCallbacks.Target target = new StepCallbacks.Target(table, SagaContext.of(sagaUrl), path.rowId());
+        switch (path.relation()) {
+            case "compensate" -> callbacks.compensate(target);
+            case "forget" -> callbacks.release(target);
+            case "complete" -> {
+                if (!isNested(request, sagaUrl)) {
+                    callbacks.release(target);
+                }
             }
-        });
+            default -> throw new IllegalStateException("Unknown callback: " + path.relation());
+        }
     }
 
     /** A nested saga that has closed is compensated if its parent is cancelled, so its records stay until forget. */
