@@ -22,8 +22,14 @@ final class CallIdAllocator {
     /** {@code taken} has a bit for each of the requests that has not failed. */
     private record EqualRequests(long generation, BitSet taken) {}
 
-    /** An ID, and the action that passes it on to the next equal request. */
-    record AssignedId(String id, Runnable release) {}
+    /** An ID that one request holds until it is released. */
+    record AssignedId(String id, Runnable onRelease) {
+
+        /** Passes the ID on to the next equal request, which then counts as a retry. */
+        void release() {
+            onRelease.run();
+        }
+    }
 
     /** Returns a digest of the text, in the form of an ID. */
     static String digest(String text) {

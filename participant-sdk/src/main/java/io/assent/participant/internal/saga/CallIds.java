@@ -90,7 +90,10 @@ abstract class CallIds {
         private final boolean lasting;
         private final Source source;
 
-        /** Identifies the request within the top-level saga. */
+        /**
+         * Identifies the request within the top-level saga. A lasting ID does so by itself, whereas an ordinary one
+         * needs the ID of its saga.
+         */
         private final String seedOfNestedSagas;
 
         InRequest(String sagaId, String callId) {
@@ -126,8 +129,8 @@ abstract class CallIds {
         /** The nested saga around this one, or null if the request has started this one directly. */
         private final @Nullable InNestedSaga enclosing;
 
-        /** The actions that release the IDs of this saga and of those within it, up to a limit. */
-        private final List<Runnable> releases = new ArrayList<>();
+        /** The IDs that this saga and those within it have acquired, up to a limit. */
+        private final List<AssignedId> acquired = new ArrayList<>();
 
         InNestedSaga(Source source, @Nullable InNestedSaga enclosing) {
             this.source = source;
@@ -137,15 +140,15 @@ abstract class CallIds {
         @Override
         AssignedId acquire(String call) {
             AssignedId assigned = source.lastingId(call);
-            remember(assigned.release());
+            remember(assigned);
             return assigned;
         }
 
-        private synchronized void remember(Runnable release) {
-            if (releases.size() < CallIdAllocator.LIMIT) {
-                releases.add(release);
+        private synchronized void remember(AssignedId id) {
+            if (acquired.size() < CallIdAllocator.LIMIT) {
+                acquired.add(id);
                 if (enclosing != null) {
-                    enclosing.remember(release);
+                    enclosing.remember(id);
                 }
             }
         }
@@ -162,7 +165,7 @@ abstract class CallIds {
 
         @Override
         synchronized void releaseAll() {
-            releases.forEach(Runnable::run);
+            acquired.forEach(AssignedId::release);
         }
     }
 
@@ -191,7 +194,7 @@ abstract class CallIds {
             AtomicBoolean held = new AtomicBoolean(true);
             Runnable releaseOnce = () -> {
                 if (held.getAndSet(false)) {
-                    assigned.release().run();
+                    assigned.release();
                 }
             };
             return new AssignedId(LASTING_PREFIX + assigned.id(), releaseOnce);

@@ -25,6 +25,11 @@ record CallResponse(int status, List<String> tokens, Set<CallEffect> effects) {
         return status >= 400;
     }
 
+    /** Returns whether neither the status nor the header reports a failure. */
+    boolean isSuccess() {
+        return !isError() && !reports(CallEffect.FAILED);
+    }
+
     /** Returns whether a gateway could have sent the status after it has lost the service's response. */
     boolean mayReplaceLostResponse() {
         return status >= 500 || status == 408;

@@ -1,5 +1,7 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.internal.saga.SagaKeyResolver.Admitted;
+import io.assent.participant.internal.saga.SagaKeyResolver.AlreadyClosed;
 import io.assent.participant.saga.SagaAlreadyClosedException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaDefinition;
@@ -56,6 +58,14 @@ final class KeyedSaga implements SagaLifecycle {
         RETURN_NULL
     }
 
+    /** Leaves the scope before it runs the work. {@link #runInScope} catches it, so the application never sees it. */
+    private static final class SkipWork extends RuntimeException {
+
+        SkipWork() {
+            super("The saga has already closed", null, true, false);
+        }
+    }
+
     KeyedSaga(SagaLifecycle sagas, SagaDefinition definition) {
         if (!(sagas instanceof LraClient own)) {
             throw new IllegalStateException("The saga \"" + definition.name() + "\" has an idempotency key, which"
@@ -83,7 +93,8 @@ final class KeyedSaga implements SagaLifecycle {
             return result;
         }
         if (ifClosed == IfAlreadyClosed.THROW) {
-            throw alreadyClosed();
+            throw new SagaAlreadyClosedException("The saga " + closedByAnother + " has already closed with this"
+                    + " idempotency key, and its result is not available. Catch this exception and report success.");
         }
         return null;
     }
@@ -100,7 +111,7 @@ final class KeyedSaga implements SagaLifecycle {
             if (closedByAnother == null || failure instanceof Error) {
                 throw failure;
             }
-            boolean workHasRun = lease != null; // Otherwise begin() has thrown, in order to skip the work.
+            boolean workHasRun = lease != null; // Otherwise begin() has thrown SkipWork.
             if (workHasRun) {
                 LOG.info("An execution has failed, but another has closed its saga: saga={}", closedByAnother, failure);
             }
@@ -119,35 +130,43 @@ final class KeyedSaga implements SagaLifecycle {
         }
     }
 
-    private SagaAlreadyClosedException alreadyClosed() {
-        return new SagaAlreadyClosedException("The saga " + closedByAnother + " has already closed with this"
-                + " idempotency key, and its result is not available. Catch this exception and report success.");
-    }
-
     @Override
     public Sagas sagas() {
         return client;
     }
 
+    /**
+     * Finds or starts the key's saga, and begins an execution in it. The arguments repeat values of the definition.
+     *
+     * @throws SkipWork if another call has closed that saga
+     */
     @Override
     public SagaContext begin(String name, @Nullable String key, Duration timeout) {
+        rejectEnclosingSaga(name);
+        LraClient.checkStart(name, timeout, /* parent= */ null);
+        SagaKeys keys = client.keys();
+        SagaKeyResolver resolver = new SagaKeyResolver(keys, client.requests(), definition);
+        return switch (resolver.resolve()) {
+            case Admitted admitted -> {
+                SagaContext saga = admitted.row().saga();
+                lease = keys.beginLease(admitted.row());
+                client.observer().entered(saga);
+                yield saga;
+            }
+            case AlreadyClosed closed -> {
+                closedByAnother = closed.saga();
+                client.observer().entered(closed.saga());
+                throw new SkipWork();
+            }
+        };
+    }
+
+    private static void rejectEnclosingSaga(String name) {
         if (SagaContext.current() != null) {
             throw new IllegalTransactionStateException("The saga \"" + name + "\" has an idempotency key, but would be"
                     + " nested in the saga " + SagaContext.current() + ", which could cancel it after it has closed."
                     + " Give the key to the top-level saga. For independent work, use SagaContext.suspend().");
         }
-        LraClient.checkStart(name, timeout, null);
-        SagaKeys keys = client.keys();
-        SagaKeyResolver.Resolution resolution = new SagaKeyResolver(keys, client.requests(), definition).resolve();
-        SagaContext saga = resolution.row().saga();
-        if (resolution.closed()) {
-            closedByAnother = saga;
-            client.observer().entered(saga);
-            throw alreadyClosed(); // Keeps the scope from running the work. runInScope() catches it.
-        }
-        lease = keys.lease(resolution.row());
-        client.observer().entered(saga);
-        return saga;
     }
 
     @Override
@@ -160,6 +179,7 @@ final class KeyedSaga implements SagaLifecycle {
         end(saga, () -> client.closeWith(saga, () -> closeStrictly(saga)));
     }
 
+    /** Closes the saga if this execution has seen all its steps. Otherwise cancels it, and throws. */
     private SagaStatus closeStrictly(SagaContext saga) {
         SagaWork work = SagaWork.of(saga);
         Map<String, String> receipts = work.receipts().asHeader();

@@ -115,6 +115,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
         }
         rejectUnpropagatedRequest(name);
         if (!SagaBinding.isSuspended()) {
+            // The saga is independent of any enclosing method, which may watch for such work.
             WriteWatch.report("starts its own saga");
         }
     }
@@ -254,6 +255,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
                 throw cancelBecause(saga, step.participant().explainMissingReceipt(doubts));
             case LraRequests.SurplusStep step ->
                 throw cancelBecause(saga, step.participant().explainSurplus());
+            // Only a strict close has this result, and only a saga with a doubt is closed strictly.
             case LraRequests.Unchecked unchecked -> cancelUnchecked(saga, doubts.getFirst(), unchecked.reason());
         };
     }
@@ -263,11 +265,13 @@ public final class LraClient implements Sagas, SagaLifecycle {
      * all, because an earlier attempt of the request has reached a coordinator that has the check.
      */
     private SagaStatus cancelUnchecked(SagaContext saga, Doubt doubt, String reason) {
+        SagaCancelledException cancelled;
         try {
-            throw cancelBecause(saga, doubt.asUnverifiable(reason + " whether it has reached a step"));
+            cancelled = cancelBecause(saga, doubt.asUnverifiable(reason + " whether it has reached a step"));
         } catch (SagaEndedException closed) {
             return SagaStatus.CLOSING;
         }
+        throw cancelled;
     }
 
     @Override
@@ -301,7 +305,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
                         "Failed to cancel a saga. If it is still active, its timeout will cancel it: saga={}", saga, e);
                 failure.addSuppressed(e);
             }
-            return failure;
+            return failure; // The result is unused.
         });
     }
 
@@ -335,57 +339,74 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     /**
-     * Runs a request that closes or cancels the saga.
-     *
-     * <p>The request waits for the saga's callbacks, which need connections and change rows. The thread's persistence
-     * contexts therefore release their connections before it, and drop outdated entities after it.
-     *
-     * <p>The parent of a nested saga has a doubt until the request returns. If the request fails, the doubt remains.
+     * Runs a request that closes or cancels the saga, and updates the two things that depend on its outcome: the parent
+     * of a nested saga, and the thread's persistence contexts.
      *
      * @param operation "close" or "cancel"
+     * @param request if it finds that the saga must not close, it calls this method again to cancel it, and throws
      */
     private SagaStatus end(SagaContext saga, String operation, Supplier<SagaStatus> request) {
         observer.beforeEnd(saga);
-        sessions.releaseConnections();
-        Optional<SagaContext> parent = parentOf(saga);
-        parent.map(SagaWork::of)
-                .ifPresent(work ->
-                        work.addDoubt(saga.id(), Doubt.Kind.END_FAILED.about(Subject.nestedSaga(saga), operation)));
+        sessions.releaseConnections(); // The request waits for the saga's callbacks, which need connections.
+        SagaContext parent = parentOf(saga);
+        if (parent != null) {
+            beforeNestedSagaEnds(parent, saga, operation);
+        }
         SagaStatus status;
         try {
             status = request.get();
         } catch (RuntimeException e) {
-            sessions.clear();
+            sessions.clear(); // The saga may be cancelled, so compensations may change the rows of the entities.
             throw e;
         }
-        parent.ifPresent(context -> onNestedSagaEnded(context, saga, status));
-        if (status == SagaStatus.CANCELLING) {
-            sessions.clear();
-        } else if (status.isCancelled()) {
-            sessions.refresh();
+        if (parent != null) {
+            afterNestedSagaEnded(parent, saga, status);
         }
+        updateEntities(status);
         return status;
     }
 
+    /** Keeps a later write of an entity that was loaded before a compensation from reverting that compensation. */
+    private void updateEntities(SagaStatus status) {
+        if (status == SagaStatus.CANCELLING) {
+            sessions.clear(); // Compensations are still running, so reloaded entities would become outdated too.
+        } else if (status.isCancelled()) {
+            sessions.refresh();
+        }
+    }
+
+    /**
+     * Gives the parent a doubt, which remains if the request fails. The application could otherwise catch that failure,
+     * and close the parent without knowing whether the steps of the nested saga are in effect.
+     */
+    private static void beforeNestedSagaEnds(SagaContext parent, SagaContext nested, String operation) {
+        SagaWork work = SagaWork.of(parent);
+        work.addOrReplaceDoubt(nested.id(), Doubt.Kind.END_FAILED.about(Subject.nestedSaga(nested), operation));
+    }
+
     /** Resolves the parent's doubt. For the parent, a closed nested saga counts as a successful call. */
-    private static void onNestedSagaEnded(SagaContext parent, SagaContext nested, SagaStatus status) {
+    private static void afterNestedSagaEnded(SagaContext parent, SagaContext nested, SagaStatus status) {
         SagaWork work = SagaWork.of(parent);
         if (status.isClosed()) {
             work.add(CallEffect.NESTED);
             List<String> receipts = SagaWork.of(nested).receipts().all();
             Success success = receipts.isEmpty() ? Success.WITHOUT_RECEIPT : Success.WITH_RECEIPT;
-            TrackedCall.addSuccess(parent, nested.id(), Subject.nestedSaga(nested), success, () -> {});
+            Runnable onLoss = () -> {}; // No later nested saga has the same ID, so none counts as a retry.
+            TrackedCall.addSuccess(parent, nested.id(), Subject.nestedSaga(nested), success, onLoss);
             work.receipts().addAll(receipts);
         } else {
             work.resolveDoubt(nested.id());
-            SagaWork.of(nested).outgoingIds().releaseAll();
+            SagaWork.of(nested).outgoingIds().releaseAll(); // The next nested saga reuses the IDs of its calls.
         }
     }
 
     /** Returns the thread's context if the saga is nested in it. The URL of a nested saga contains that of its parent. */
-    private static Optional<SagaContext> parentOf(SagaContext saga) {
-        return Optional.ofNullable(SagaContext.current())
-                .filter(current -> !current.id().equals(saga.id()) && saga.url().contains(current.id()));
+    private static @Nullable SagaContext parentOf(SagaContext saga) {
+        SagaContext current = SagaContext.current();
+        if (current == null || current.id().equals(saga.id())) {
+            return null;
+        }
+        return saga.url().contains(current.id()) ? current : null;
     }
 
     @Override

@@ -69,7 +69,7 @@ record LraRequests(TextRequests requests) {
         String target = LraPaths.START + "?ClientID=" + encode(name) + "&TimeLimit=" + timeout.toMillis()
                 + (key.isBlank() ? "" : "&Key=" + encode(cut(key, SagaLimits.KEY)))
                 + (parent == null ? "" : "&ParentLRA=" + encode(parent.url()));
-        Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), false));
+        Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), /* essential= */ false));
         if (parent != null && isEndedOrUnknown(reply)) {
             throw ended("The saga \"" + name + "\" cannot start in its parent " + parent, reply);
         }
@@ -94,7 +94,7 @@ record LraRequests(TextRequests requests) {
                 HttpMethod.PUT,
                 Urls.expand(LraPaths.SAGA, saga.id()),
                 Map.of(HttpHeaders.LINK, links, LraHeaders.PARTICIPANT_DATA, data),
-                false));
+                /* essential= */ false));
         if (isEndedOrUnknown(reply)) {
             throw ended("The step \"" + step + "\" cannot join the saga " + saga, reply);
         }
@@ -126,9 +126,8 @@ record LraRequests(TextRequests requests) {
     /** Closes the saga without presenting receipts. */
     CloseResult closeWithoutReceipts(SagaContext saga) {
         Reply reply = requestEnd(saga, LraPaths.CLOSE, Map.of());
-        return isConflict(reply) && reply.body().startsWith("http")
-                ? new SurplusStep(refusedIn(reply))
-                : new Ended(statusAfterEnd(saga, "close", reply));
+        boolean namesParticipant = isConflict(reply) && reply.body().startsWith("http");
+        return namesParticipant ? new SurplusStep(refusedIn(reply)) : new Ended(statusAfterEnd(saga, "close", reply));
     }
 
     /** Closes the saga if the receipts account for this initiator's steps (rule S14). */
@@ -162,9 +161,11 @@ record LraRequests(TextRequests requests) {
         return statusAfterEnd(saga, "cancel", requestEnd(saga, LraPaths.CANCEL, reason));
     }
 
+    /** Sends a request to close or cancel. It is essential, so it is retried even while no coordinator is reachable. */
     private Reply requestEnd(SagaContext saga, String route, Map<String, String> headers) {
         try {
-            return requests.send(new Request(HttpMethod.PUT, Urls.expand(route, saga.id()), headers, true));
+            String target = Urls.expand(route, saga.id());
+            return requests.send(new Request(HttpMethod.PUT, target, headers, /* essential= */ true));
         } catch (CoordinatorUnavailableException e) {
             throw unknown(saga, route.equals(LraPaths.CANCEL) ? "cancel" : "close", String.valueOf(e.getMessage()), e);
         }
@@ -211,9 +212,11 @@ record LraRequests(TextRequests requests) {
     }
 
     private Reply requestStatus(SagaContext saga, Map<String, String> headers) {
-        return requests.send(new Request(HttpMethod.GET, Urls.expand(LraPaths.STATUS, saga.id()), headers, false));
+        String target = Urls.expand(LraPaths.STATUS, saga.id());
+        return requests.send(new Request(HttpMethod.GET, target, headers, /* essential= */ false));
     }
 
+    /** Returns the status if the body is one, which LRA spells as in {@code FailedToClose}. */
     private static Optional<SagaStatus> statusIn(Reply reply) {
         return Arrays.stream(SagaStatus.values())
                 .filter(status -> status.name()

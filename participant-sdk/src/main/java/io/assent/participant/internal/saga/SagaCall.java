@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A request that can write is a {@link Doubt} of its {@link SagaWork} from the start. A response resolves that doubt if
  * its status matches the effects that it reports: a success whose steps have committed, or an error without a step. Only
  * the first of {@link #onResponse}, {@link #onFailure} and {@link #close} counts.
+ *
+ * <p>A call that does not succeed releases its ID. The next equal request then gets the same ID, and counts as a retry.
+ * The doubt is kept under that ID, so all attempts share one doubt, and a successful retry resolves it.
  */
 public final class SagaCall implements AutoCloseable {
 
@@ -62,9 +65,9 @@ public final class SagaCall implements AutoCloseable {
         earlierAttemptInDoubt = work.hasDoubt(assigned.id());
         subject = Subject.request(method, url);
         if (mayRunStep) {
-            addDoubt(Kind.NO_RESPONSE.about(subject));
+            addOrReplaceDoubt(Kind.NO_RESPONSE.about(subject));
         }
-        tracked = TrackedCall.begin(saga, assigned.id(), subject, assigned.release());
+        tracked = TrackedCall.begin(saga, assigned.id(), subject, assigned::release);
     }
 
     /** Returns the value of {@value #HEADER} for a request in a distributed transaction, in which no step can run. */
@@ -94,72 +97,84 @@ public final class SagaCall implements AutoCloseable {
     private void evaluate(CallResponse response) {
         if (response.isForAnotherSaga(tag)) {
             onReplayedResponse(response);
-            allowRetry();
             return;
         }
-        if (response.isError()) {
-            onError(response);
-            allowRetry();
-        } else if (response.reports(CallEffect.FAILED)) {
-            addDoubt(Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
-            allowRetry();
-        } else {
-            onSuccess(response);
+        recordEffects(response);
+        updateDoubt(response);
+        if (!response.isSuccess()) {
+            assigned.release();
         }
         if (headersReplaced && mayRunStep) {
-            addDoubt(Kind.HEADERS_REPLACED.about(subject).certainIf(response.reports(CallEffect.APPLIED)));
+            // The request may have run in another saga, so it is in doubt even if its response has resolved the doubt.
+            addOrReplaceDoubt(Kind.HEADERS_REPLACED.about(subject).certainIf(response.reports(CallEffect.APPLIED)));
         }
+        // This comes last, so that a thread that closes the saga cannot see a receipt without the call's doubt.
         work.receipts().addAll(response.tokens());
     }
 
     /** A cache or a gateway has replayed the response of another saga, whose effects and receipts do not count here. */
     private void onReplayedResponse(CallResponse response) {
         if (mayRunStep && !response.effects().isEmpty()) {
-            addDoubt(Kind.REPLAYED.about(subject).asCertain());
+            addOrReplaceDoubt(Kind.REPLAYED.about(subject).asCertain());
         } else {
             onNoEffect();
         }
+        assigned.release();
     }
 
-    private void onSuccess(CallResponse response) {
-        if (mayHaveUnreportedEffect(response) || response.reports(CallEffect.APPLIED)) {
-            tracked.onApplied(response.hasReceiptOfAppliedStep() ? Success.WITH_RECEIPT : Success.WITHOUT_RECEIPT);
+    /** Adds the call's effects to those that the work reports to its own caller. */
+    private void recordEffects(CallResponse response) {
+        if (response.isSuccess()) {
+            if (mayHaveUnreportedEffect(response) || response.reports(CallEffect.APPLIED)) {
+                tracked.onApplied(response.hasReceiptOfAppliedStep() ? Success.WITH_RECEIPT : Success.WITHOUT_RECEIPT);
+            }
+            if (response.reports(CallEffect.NESTED)) {
+                work.add(CallEffect.NESTED);
+            }
+        } else if (response.isError() && response.reports(CallEffect.FAILED)) {
+            work.add(CallEffect.FAILED);
         }
-        if (response.reports(CallEffect.NESTED)) {
-            work.add(CallEffect.NESTED);
+    }
+
+    /** Resolves the call's doubt, or replaces it with one that says how the status may differ from the effects. */
+    private void updateDoubt(CallResponse response) {
+        if (response.isSuccess()) {
+            updateDoubtAfterSuccess(response);
+        } else if (response.isError()) {
+            updateDoubtAfterError(response);
+        } else {
+            // The called service has failed, but the application sees a successful status.
+            addOrReplaceDoubt(Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
         }
-        updateDoubtAfterSuccess(response);
     }
 
     /** Resolves this call's doubt, unless the success still leaves a step that the application may not know of. */
     private void updateDoubtAfterSuccess(CallResponse response) {
         if (response.reports(CallEffect.UNCERTAIN)) {
-            addDoubt(Kind.IGNORED_DOWNSTREAM.about(subject).asCertain());
+            addOrReplaceDoubt(Kind.IGNORED_DOWNSTREAM.about(subject).asCertain());
             return;
         }
         boolean mayHaveNestedTwice = earlierAttemptInDoubt && response.reports(CallEffect.NESTED);
         if (mayHaveNestedTwice) {
-            addDoubt(Kind.NESTED_TWICE.about(subject));
+            addOrReplaceDoubt(Kind.NESTED_TWICE.about(subject));
             return;
         }
         if (response.reports(CallEffect.UNCONFIRMED)) {
             // The called service's doubt outlasts this call's, so it needs an ID of its own. It is added first,
             // because another thread could otherwise close the saga while neither exists.
-            work.addDoubt(assigned.id() + " downstream", Kind.IGNORED_DOWNSTREAM.about(subject));
+            work.addOrReplaceDoubt(assigned.id() + " downstream", Kind.IGNORED_DOWNSTREAM.about(subject));
         }
         work.resolveDoubt(assigned.id());
     }
 
-    private void onError(CallResponse response) {
-        if (response.reports(CallEffect.FAILED)) {
-            work.add(CallEffect.FAILED);
-        }
+    /** Keeps the call in doubt if a step is or may be in effect despite the error status. */
+    private void updateDoubtAfterError(CallResponse response) {
         boolean mayHideSuccess = mayHaveUnreportedEffect(response) && response.mayReplaceLostResponse();
         if (response.reports(CallEffect.APPLIED) || response.reports(CallEffect.UNCERTAIN)) {
             String detail = response.status() + " after a step had committed";
-            addDoubt(Kind.ERROR_STATUS.about(subject, detail).asCertain());
+            addOrReplaceDoubt(Kind.ERROR_STATUS.about(subject, detail).asCertain());
         } else if (response.reports(CallEffect.UNCONFIRMED) || mayHideSuccess) {
-            addDoubt(Kind.ERROR_STATUS.about(subject, response.status()));
+            addOrReplaceDoubt(Kind.ERROR_STATUS.about(subject, response.status()));
         } else {
             onNoEffect();
         }
@@ -175,7 +190,7 @@ public final class SagaCall implements AutoCloseable {
             if (ConnectFailures.isConnectFailure(failure)) {
                 onNoEffect();
             }
-            allowRetry();
+            assigned.release();
         });
     }
 
@@ -197,7 +212,7 @@ public final class SagaCall implements AutoCloseable {
     /** Gives up waiting for a response. */
     @Override
     public void close() {
-        tracked.end(assigned.release());
+        tracked.end(assigned::release);
     }
 
     /** Resolves the doubt, unless it is also that of an earlier attempt, which may have had an effect. */
@@ -207,12 +222,8 @@ public final class SagaCall implements AutoCloseable {
         }
     }
 
-    private void addDoubt(Doubt doubt) {
-        work.addDoubt(assigned.id(), doubt);
-    }
-
-    /** Passes the ID on to the next equal request, which then counts as a retry of this one. */
-    private void allowRetry() {
-        assigned.release().run();
+    /** Sets the one doubt of this call. If that is already certain, only another certain one replaces it. */
+    private void addOrReplaceDoubt(Doubt doubt) {
+        work.addOrReplaceDoubt(assigned.id(), doubt);
     }
 }

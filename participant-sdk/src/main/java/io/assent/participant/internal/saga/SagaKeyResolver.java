@@ -48,13 +48,20 @@ final class SagaKeyResolver {
     /** Allows one lease time for a lease to expire, and another for compensations. */
     private final Deadline waitUntil;
 
-    /** The row of an active saga as it was last read, and when its lease expires unless the row changes. */
+    /** The row of an active saga as it was last read. */
     private @Nullable Row watched;
 
+    /** When the lease of the {@link #watched} row expires, unless that row changes. */
     private Deadline leaseEnd = Deadline.in(Duration.ZERO);
 
-    /** The row of the call's saga. Unless that has closed, the call has just written the row, and may run in the saga. */
-    record Resolution(Row row, boolean closed) {}
+    /** What the call is to do. */
+    sealed interface Resolution {}
+
+    /** The call has just written the row, and may run in its saga, which is new or resumed. */
+    record Admitted(Row row) implements Resolution {}
+
+    /** Another call has closed the key's saga, so this one must not run. */
+    record AlreadyClosed(SagaContext saga) implements Resolution {}
 
     SagaKeyResolver(SagaKeys keys, LraRequests requests, SagaDefinition definition) {
         this.keys = keys;
@@ -91,7 +98,7 @@ final class SagaKeyResolver {
     private Optional<Resolution> follow(Row row) {
         SagaStatus status = statusOf(row).orElse(null);
         if (status == null) {
-            return start(row);
+            return start(row); // The coordinators have forgotten the saga, so the key is free for any operation.
         }
         if (!row.operation().equals(operation)) {
             throw new SagaException(
@@ -101,8 +108,11 @@ final class SagaKeyResolver {
                     null);
         }
         return switch (status) {
-            case ACTIVE -> isAbandoned(row) ? resume(row) : Optional.empty();
-            case CLOSING, CLOSED, FAILED_TO_CLOSE -> Optional.of(new Resolution(row, true));
+            case ACTIVE -> {
+                watchLease(row);
+                yield leaseEnd.isOver() ? resume(row) : Optional.empty();
+            }
+            case CLOSING, CLOSED, FAILED_TO_CLOSE -> Optional.of(new AlreadyClosed(row.saga()));
             case CANCELLING -> Optional.empty();
             case CANCELLED -> start(row);
             case FAILED_TO_CANCEL ->
@@ -139,7 +149,7 @@ final class SagaKeyResolver {
             discard(saga);
             return Optional.empty();
         }
-        return Optional.of(new Resolution(row, false));
+        return Optional.of(new Admitted(row));
     }
 
     private void discard(SagaContext empty) {
@@ -151,17 +161,16 @@ final class SagaKeyResolver {
     }
 
     /**
-     * Returns whether the row's lease has expired. The row has the time of another instance, whose clock may be ahead, so
-     * an unchanged row expires after at most one lease time on this instance's clock.
+     * Sets {@link #leaseEnd} if the row is new or has changed. The row has the time of another instance, whose clock
+     * may be ahead, so an unchanged row expires after at most one lease time on this instance's clock.
      */
-    private boolean isAbandoned(Row row) {
+    private void watchLease(Row row) {
         if (!row.equals(watched)) {
             watched = row;
             long lease = keys.leaseTime().toMillis();
             long left = row.runningAt() + lease - Instant.now().toEpochMilli();
             leaseEnd = Deadline.in(Duration.ofMillis(Math.clamp(left, 0, lease)));
         }
-        return leaseEnd.isOver();
     }
 
     /**
@@ -170,16 +179,16 @@ final class SagaKeyResolver {
      */
     private Optional<Resolution> resume(Row row) {
         if (!keys.table().take(row, Instant.now().toEpochMilli())) {
-            return Optional.empty();
+            return Optional.empty(); // Another call has changed the row since it was read.
         }
         int resumptions = row.resumptions() + 1;
         if (!markResumption(row.saga(), resumptions)) {
             requests.cancel(row.saga(), "requested", "The saga has nested sagas, so a repeated call starts anew");
-            return Optional.empty();
+            return Optional.empty(); // The next look acts on the status that the saga has then.
         }
         keys.table().setResumptions(row, resumptions);
         LOG.info("Resumed a saga with an idempotency key: saga={} name={}", row.saga(), definition.name());
-        return Optional.of(new Resolution(row, false));
+        return Optional.of(new Admitted(row));
     }
 
     /**

@@ -32,6 +32,10 @@ import org.slf4j.LoggerFactory;
 public final class SagaKeys implements AutoCloseable {
 
     private static final int RENEWALS_PER_LEASE = 4;
+
+    /** The time in the row of an execution that has given up its saga. Such a lease has long expired. */
+    private static final long GIVEN_UP = 0;
+
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final Logger LOG = LoggerFactory.getLogger(SagaKeys.class);
@@ -62,7 +66,7 @@ public final class SagaKeys implements AutoCloseable {
             this.row = row;
         }
 
-        private void renew() {
+        private void renewIfDue() {
             if (firstRenewal.isOver()) {
                 storeRunningAt(Instant.now().toEpochMilli());
             }
@@ -70,7 +74,8 @@ public final class SagaKeys implements AutoCloseable {
 
         /** Returns whether the saga has had more than one execution. Each resumption is recorded before it runs. */
         boolean hasOtherExecutions() {
-            return table().find(row.key())
+            sessions.releaseConnections();
+            return table.find(row.key())
                     .filter(current -> current.url().equals(row.url()) && current.resumptions() > 0)
                     .isPresent();
         }
@@ -83,7 +88,7 @@ public final class SagaKeys implements AutoCloseable {
         void expireNow() {
             stopRenewing();
             sessions.releaseConnections();
-            Interrupts.postponed(() -> storeRunningAt(0));
+            Interrupts.postponed(() -> storeRunningAt(GIVEN_UP));
         }
 
         private boolean storeRunningAt(long runningAt) {
@@ -113,7 +118,8 @@ public final class SagaKeys implements AutoCloseable {
         this.tableCreation = tableCreation;
         this.table = table;
         this.application = application;
-        this.sessions = new RequestSessions(orm, () -> true);
+        // The table needs a connection even in an application without steps.
+        this.sessions = new RequestSessions(orm, /* hasSteps= */ () -> true);
         this.cleanup = new SagaKeyCleanup(table, coordinators.requests());
         this.leaseTime = coordinators.requests().timeout();
         this.renewalInterval = leaseTime.dividedBy(RENEWALS_PER_LEASE);
@@ -125,7 +131,7 @@ public final class SagaKeys implements AutoCloseable {
             return;
         }
         tableCreation.accept(SagaKeyTable.SCHEMA);
-        repeat(() -> leases.forEach(Lease::renew), renewalInterval);
+        repeat(() -> leases.forEach(Lease::renewIfDue), renewalInterval);
         repeat(this::deleteForgotten, CLEANUP_INTERVAL);
         started = true;
     }
@@ -156,7 +162,7 @@ public final class SagaKeys implements AutoCloseable {
     }
 
     /** Begins to renew the lease of a row that the caller has just written. */
-    Lease lease(Row row) {
+    Lease beginLease(Row row) {
         Lease lease = new Lease(row);
         leases.add(lease);
         return lease;

@@ -117,7 +117,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
             Doubt doubt = Doubt.Kind.UNCOMPENSATED
                     .about(Doubt.Subject.nestedSaga(saga))
                     .asCertain();
-            SagaWork.of(parent).addDoubt(UNCOMPENSATED, doubt);
+            SagaWork.of(parent).addOrReplaceDoubt(UNCOMPENSATED, doubt);
             throw new SagaException(
                     "The saga " + parent + " cannot continue, because " + doubt.cause() + ". " + doubt.remedy(),
                     failure);

@@ -32,7 +32,7 @@ public final class SagaTask {
     /** The number of leading {@link #calls} whose results a reactive chain has passed on. */
     private int delivered;
 
-    /** Whether there were too many calls to remember. */
+    /** Whether there were too many calls to remember. Losing the result is then a doubt that no retry resolves. */
     private boolean overflowed;
 
     private volatile boolean abandoned;
@@ -49,12 +49,13 @@ public final class SagaTask {
         this.work = SagaWork.of(saga);
         this.context = SagaContext.of(saga.url());
         this.name = name;
-        this.parent = of(saga);
+        this.parent = innermostTaskOf(saga);
         this.lateCalls = lateCalls;
         SagaBinding.stateOf(context).set(this);
     }
 
-    private static @Nullable SagaTask of(SagaContext saga) {
+    /** Returns the task whose own context this is, or null for a context outside all tasks. */
+    private static @Nullable SagaTask innermostTaskOf(SagaContext saga) {
         return SagaBinding.stateOf(saga).get() instanceof SagaTask task ? task : null;
     }
 
@@ -65,7 +66,7 @@ public final class SagaTask {
      */
     public static SagaTask begin(SagaContext saga, String name) {
         SagaTask task = beginOptional(saga, name);
-        task.work.unfinishedTasks().add(task);
+        task.work.addUnfinishedTask(task);
         return task;
     }
 
@@ -105,8 +106,8 @@ public final class SagaTask {
     }
 
     /** Adds a call to the tasks that enclose this context. */
-    static void add(SagaContext saga, TrackedCall call) {
-        for (SagaTask task = of(saga); task != null; task = task.parent) {
+    static void addToEnclosingTasks(SagaContext saga, TrackedCall call) {
+        for (SagaTask task = innermostTaskOf(saga); task != null; task = task.parent) {
             task.add(call);
         }
     }
@@ -127,7 +128,7 @@ public final class SagaTask {
      * @throws CancellationException if an enclosing task that is not shared is abandoned, and the saga continues
      */
     static void requireNotAbandoned(SagaContext saga) {
-        for (SagaTask task = of(saga); task != null; task = task.parent) {
+        for (SagaTask task = innermostTaskOf(saga); task != null; task = task.parent) {
             if (task.rejectsCalls()) {
                 throw new CancellationException("The call was not made, because " + task.name + " has failed or timed"
                         + " out, and the saga " + saga
@@ -147,7 +148,7 @@ public final class SagaTask {
     }
 
     /** Returns the strongest doubt that the loss of the task's result would cause, or empty if no call has succeeded. */
-    synchronized Optional<Doubt> doubt(Doubt.Kind kind) {
+    synchronized Optional<Doubt> doubtIfLost(Doubt.Kind kind) {
         return overflowed
                 ? Optional.of(tooMany())
                 : calls.stream()
@@ -157,7 +158,7 @@ public final class SagaTask {
 
     /** Notes that the result is available to the application, which can still abandon it. */
     public void complete() {
-        work.unfinishedTasks().remove(this);
+        work.removeUnfinishedTask(this);
     }
 
     /** Notes that a reactive chain has emitted a signal, which delivers the results of the calls so far. */
@@ -177,7 +178,7 @@ public final class SagaTask {
         calls.clear();
         delivered = 0;
         if (overflowed) {
-            work.addDoubt(SagaWork.OVERFLOW_ID, tooMany());
+            work.addOrReplaceDoubt(SagaWork.OVERFLOW_ID, tooMany());
         }
         complete();
     }

@@ -44,7 +44,11 @@ public final class SagaWork {
     private final String callId;
     private final StepReceipts receipts;
     private final CallIds outgoingIds;
+
+    /** The names of the steps without a key that have run, and so must not run again. See {@link StepCall}. */
     private final Set<String> unkeyedSteps = ConcurrentHashMap.newKeySet();
+
+    /** The tasks for which the application has to wait. */
     private final Set<SagaTask> unfinished = ConcurrentHashMap.newKeySet();
 
     /** The doubts, by the ID of their request, step or nested saga. */
@@ -62,6 +66,7 @@ public final class SagaWork {
         this.receipts = new StepReceipts(initiatorToken);
         this.callId = callId;
         if (WEB_CLIENT) {
+            // Installing the global hooks here keeps them out of an application that never has a saga.
             SubscriptionTask.ChainHooks.install();
         }
     }
@@ -118,14 +123,25 @@ public final class SagaWork {
         return outgoingIds;
     }
 
-    /** Returns the modifiable set of the names of the steps without a key that have run, and so must not run again. */
-    Set<String> unkeyedSteps() {
-        return unkeyedSteps;
+    void addUnkeyedStep(String name) {
+        unkeyedSteps.add(name);
     }
 
-    /** Returns the modifiable set of the tasks for which the application has to wait. */
-    Set<SagaTask> unfinishedTasks() {
-        return unfinished;
+    void removeUnkeyedStep(String name) {
+        unkeyedSteps.remove(name);
+    }
+
+    boolean hasRunUnkeyedStep(String name) {
+        return unkeyedSteps.contains(name);
+    }
+
+    /** Adds a task whose successful calls are in doubt until it is removed. */
+    void addUnfinishedTask(SagaTask task) {
+        unfinished.add(task);
+    }
+
+    void removeUnfinishedTask(SagaTask task) {
+        unfinished.remove(task);
     }
 
     /** Notes that the saga has ended, so that the coordinator rejects further steps. */
@@ -157,8 +173,8 @@ public final class SagaWork {
         effects.add(effect);
     }
 
-    /** Adds or replaces the doubt about a call. A certain one stays until it is resolved. */
-    synchronized void addDoubt(String id, Doubt doubt) {
+    /** Adds or replaces the doubt about a call. A certain one gives way only to another certain one. */
+    synchronized void addOrReplaceDoubt(String id, Doubt doubt) {
         if (doubts.size() < MAX_DOUBTS || doubts.containsKey(id)) {
             doubts.merge(id, doubt, SagaWork::laterUnlessWeaker);
         } else {
@@ -184,7 +200,7 @@ public final class SagaWork {
         // The tasks are read first. One that is being abandoned adds its doubts before it counts as finished, so the
         // opposite order could miss it in both places.
         List<Doubt> all = new ArrayList<>();
-        unfinished.forEach(task -> task.doubt(Doubt.Kind.NOT_AWAITED).ifPresent(all::add));
+        unfinished.forEach(task -> task.doubtIfLost(Doubt.Kind.NOT_AWAITED).ifPresent(all::add));
         synchronized (this) {
             all.addAll(0, doubts.values());
         }
@@ -199,7 +215,9 @@ public final class SagaWork {
      * @param thrown whether the handler has thrown an exception
      */
     public String report(boolean error, boolean thrown) {
-        List<String> known = receipts.all(); // Before the doubts, for the reason in StepReceipts.asHeader.
+        // The receipts are read first. A call on another thread adds its doubt before its receipt, so the opposite
+        // order could report that receipt without the doubt.
+        List<String> known = receipts.all();
         Set<CallEffect> all = EnumSet.noneOf(CallEffect.class);
         doubts().forEach(doubt -> all.add(doubt.certain() ? CallEffect.UNCERTAIN : CallEffect.UNCONFIRMED));
         addEffectsOfCalls(all, error, thrown);

@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call of a step's method, and its progress. {@link StepRecorder} reports the progress from inside the transaction,
  * and {@link StepRunner} reads it afterwards. Confined to the calling thread.
+ *
+ * <p>All calls of a step without a key have the same row. Within one request, that row cannot tell a retry from a
+ * <i>second call</i>, which is meant to run the step again. The {@link SagaWork} therefore remembers such a step from
+ * {@link #markRun} on, and {@link #forgetRun forgets} it if the caller does not receive the result.
  */
 final class StepCall {
 
@@ -35,9 +39,24 @@ final class StepCall {
     /** Notes that the step has joined the saga, and that its method is about to run. */
     void beforeMethod() {
         methodStarted = true;
+    }
+
+    /** Makes a later call in the same work a second call, if the step has no key. */
+    void markRun() {
         if (step.key() == null) {
-            work.unkeyedSteps().add(step.name());
+            work.addUnkeyedStep(step.name());
         }
+    }
+
+    /** Undoes {@link #markRun}, so that the next call counts as a retry. */
+    void forgetRun() {
+        work.removeUnkeyedStep(step.name());
+    }
+
+    /** Returns whether the step has no key, and this work has already run it or another request has stored its row. */
+    boolean isSecondCall(StepRecord stored) {
+        return step.key() == null
+                && (work.hasRunUnkeyedStep(step.name()) || !stored.callId().equals(row.callId()));
     }
 
     boolean hasMethodStarted() {
@@ -74,16 +93,17 @@ final class StepCall {
 
     /** Lets the next call of the step count as a retry, because the caller has seen no success. */
     void allowRetry() {
+        // A call that fails before its method starts must keep the mark of an earlier, successful call.
         if (methodStarted) {
-            work.unkeyedSteps().remove(step.name());
+            forgetRun();
         }
         if (lastingId != null) {
-            lastingId.release().run();
+            lastingId.release();
         }
     }
 
-    void addDoubt(Doubt doubt) {
-        work.addDoubt(row.id(), doubt);
+    void addOrReplaceDoubt(Doubt doubt) {
+        work.addOrReplaceDoubt(row.id(), doubt);
     }
 
     Doubt.Subject subjectOfDoubt() {

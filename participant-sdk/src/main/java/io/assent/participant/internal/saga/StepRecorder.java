@@ -77,13 +77,10 @@ final class StepRecorder {
             StepTable table = tableInTransaction(call);
             WriteConfinement confinement = WriteConfinement.begin(dataSource -> rejectWrite(call, dataSource));
             try (confinement) {
-                Object result = transaction.callWithRecord(
-                        invocation, table, () -> insertAndJoin(call, table), () -> callMethod(call, invocation));
-                StoredResult stored = call.step.result().write(result, call.step.resultReader());
-                rejectUnseenChange(call, invocation, stored);
-                storeResult(call, table, stored);
-                transaction.afterFlush(
-                        invocation, sessions.orm().get(), () -> updateResult(call, invocation, table, result, stored));
+                Runnable writeRow = () -> insertAndJoin(call, table);
+                Object result =
+                        transaction.callWithRecord(invocation, table, writeRow, () -> callMethod(call, invocation));
+                storeResultNowAndAfterFlush(call, invocation, table, result);
                 call.beforeCommit(table);
                 return result;
             }
@@ -95,7 +92,9 @@ final class StepRecorder {
         if (!table.insert(call.row.inSchema(table.currentSchema()))) {
             throw alreadyRun(call, table, call.row.id());
         }
-        join(call, table, call.receipt()).forEach(other -> requireNotRun(call, table, other));
+        String failureReceipt = call.receipt(); // The call has not succeeded yet.
+        List<EquivalentStep> earlierAttempts = join(call, table, failureReceipt);
+        earlierAttempts.forEach(other -> requireNotRun(call, table, other));
     }
 
     /**
@@ -118,10 +117,14 @@ final class StepRecorder {
         join(call, table, StepReceipts.ofSuccess(table, call.row));
     }
 
+    /**
+     * Joins the saga, and leaves the call's receipts at the coordinator. If the call has a lasting ID, the coordinator
+     * responds with the steps that have joined other nested sagas with the same ID.
+     */
     private List<EquivalentStep> join(StepCall call, StepTable table, String failureReceipt) {
-        String data = call.work.receipts().dataOf(StepReceipts.ofSuccess(table, call.row), failureReceipt)
-                + (call.lastingId == null ? "" : " " + EquivalentStep.CALL_MARK + call.lastingId.id());
-        return coordinators.join(call.saga, call.step.name(), table.linkOf(call.row), data);
+        String receipts = call.work.receipts().dataOf(StepReceipts.ofSuccess(table, call.row), failureReceipt);
+        String lastingId = call.lastingId == null ? "" : " " + EquivalentStep.CALL_MARK + call.lastingId.id();
+        return coordinators.join(call.saga, call.step.name(), table.linkOf(call.row), receipts + lastingId);
     }
 
     /**
@@ -130,9 +133,10 @@ final class StepRecorder {
      */
     private static void requireNotRun(StepCall call, StepTable table, EquivalentStep other) {
         if (table.lockIfAbsent(other.rowId())) {
-            return;
+            return; // That attempt is not in effect, and the lock keeps it from running beside this one.
         }
-        if (other.kept()) {
+        boolean itsSagaHasClosed = other.kept();
+        if (itsSagaHasClosed) {
             throw alreadyRun(call, table, other.rowId());
         }
         throw new SagaException(
@@ -144,6 +148,7 @@ final class StepRecorder {
     /** Calls the method, and throws if it responds with an error, because a step that reports a failure must not commit. */
     private static @Nullable Object callMethod(StepCall call, MethodInvocation invocation) throws Throwable {
         call.beforeMethod();
+        call.markRun();
         Predicate<@Nullable Object> respondedWithError = CurrentRequest.watchForError(invocation);
         Object result = MethodOutcomes.proceedAndRequireSuccess(invocation);
         if (CurrentRequest.isError(result)) {
@@ -156,6 +161,16 @@ final class StepRecorder {
                     + " back, because its caller would consider it failed. Throw a ResponseStatusException instead.");
         }
         return result;
+    }
+
+    /** Stores the result, and arranges for {@link #updateResult} to run when the transaction's changes are flushed. */
+    private void storeResultNowAndAfterFlush(
+            StepCall call, MethodInvocation invocation, StepTable table, @Nullable Object result) {
+        StoredResult stored = call.step.result().write(result, call.step.resultReader());
+        rejectUnseenChange(call, invocation, stored);
+        storeResult(call, table, stored);
+        transaction.afterFlush(
+                invocation, sessions.orm().get(), () -> updateResult(call, invocation, table, result, stored));
     }
 
     private static void rejectUnseenChange(StepCall call, MethodInvocation invocation, StoredResult result) {
@@ -182,6 +197,9 @@ final class StepRecorder {
     /**
      * Describes a change of an argument that the compensation would miss. It receives each argument as it was before the
      * step, so it would not see an ID that the step has set, unless it also takes that argument as the result.
+     *
+     * @param writer converts an argument to JSON. After a flush, it must tolerate generated values that JSON cannot
+     *     hold exactly, such as timestamps.
      */
     private static Optional<String> findUnseenChange(
             StepCall call,

@@ -95,7 +95,8 @@ public final class StepRunner {
             return invocation.proceed();
         }
         // In an after-commit callback, Spring still has the ended transaction bound to the thread.
-        SagaContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
+        Runnable resume = ThreadTransaction.suspendIfEnded();
+        SagaContext.Scope suspended = resume::run;
         try (suspended) {
             return runAndAddReceipt(newCall(invocation), invocation);
         } catch (Declined declined) {
@@ -105,7 +106,7 @@ public final class StepRunner {
         } catch (RuntimeException | Error failure) {
             noteFailedStep();
             Throwable thrown = failure instanceof CheckedFailure ? Objects.requireNonNull(failure.getCause()) : failure;
-            MistakenDisconnects.record(thrown);
+            MistakenDisconnects.record(thrown); // Spring could otherwise mistake it for a disconnected client.
             throw thrown;
         }
     }
@@ -202,18 +203,16 @@ public final class StepRunner {
             observer.afterStep(name);
             confirmCommit(call, table);
         } catch (Repeated repeated) {
-            result = storedResult(call, invocation, repeated.table, repeated.rowId);
+            result = completeAsRetry(call, invocation, repeated.table, repeated.rowId);
         } catch (RuntimeException | Error failure) {
             call.allowRetry();
             addDoubts(call, innerCalls, failure);
             throw failure;
         }
+        // The result can still be lost, as when a circuit breaker has given up. The caller may then retry the step.
+        Runnable onLoss = call::forgetRun;
         TrackedCall.addSuccess(
-                call.saga,
-                call.row.id(),
-                call.subjectOfDoubt(),
-                TrackedCall.Success.WITH_RECEIPT,
-                () -> call.work.unkeyedSteps().remove(name));
+                call.saga, call.row.id(), call.subjectOfDoubt(), TrackedCall.Success.WITH_RECEIPT, onLoss);
         return result;
     }
 
@@ -247,11 +246,11 @@ public final class StepRunner {
     private void addDoubts(StepCall call, SagaTask innerCalls, Throwable failure) {
         Doubt.Subject step = call.subjectOfDoubt();
         innerCalls
-                .doubt(Doubt.Kind.TASK_FAILED)
+                .doubtIfLost(Doubt.Kind.TASK_FAILED)
                 .ifPresent(lost ->
-                        call.addDoubt(Doubt.Kind.FAILED_AFTER_CALL.about(step).certainIf(lost.certain())));
+                        call.addOrReplaceDoubt(Doubt.Kind.FAILED_AFTER_CALL.about(step).certainIf(lost.certain())));
         if (mayHaveCommitted(call, failure)) {
-            call.addDoubt(Doubt.Kind.FAILED_AFTER_COMMIT.about(step).asCertain());
+            call.addOrReplaceDoubt(Doubt.Kind.FAILED_AFTER_COMMIT.about(step).asCertain());
         }
     }
 
@@ -271,23 +270,24 @@ public final class StepRunner {
     }
 
     /**
-     * Returns the stored result of a step that has already run.
+     * Lets a call of a step that has already run succeed with the stored result. Throws unless the call is a retry.
      *
      * @param rowId the ID of the call's own row, or of the row of an earlier attempt in another nested saga
      */
-    private @Nullable Object storedResult(StepCall call, MethodInvocation invocation, StepTable table, String rowId) {
+    private @Nullable Object completeAsRetry(
+            StepCall call, MethodInvocation invocation, StepTable table, String rowId) {
         Step step = call.step;
         sessions.releaseConnections(); // Reading the record takes another connection.
         StepRecord stored = table.find(rowId)
                 .orElseThrow(() -> new SagaEndedException(call + " comes too late, because the saga has ended."));
         requireRetry(call, invocation, stored);
-        table.awaitReplication();
+        table.awaitReplication(); // The row may be only on the primary so far, and a failover would lose it.
         // A call that meets its own row has not joined yet. It learns of any other row only by joining.
         if (rowId.equals(call.row.id())) {
             recorder.joinAsCommitted(call, table);
         }
+        call.markRun();
         if (step.key() == null) {
-            call.work.unkeyedSteps().add(step.name());
             LOG.info(
                     "Treated a repeated call of a step as a retry, and returned its stored result. If the saga runs the"
                             + " step several times on purpose, give @SagaStep a key: step={} saga={}",
@@ -304,7 +304,7 @@ public final class StepRunner {
         Step step = call.step;
         boolean sameArguments =
                 step.arguments().isSame(CallerContext.argumentOf(stored.argument()), invocation.getArguments());
-        boolean secondCall = step.key() == null && isSecondCall(call, stored);
+        boolean secondCall = call.isSecondCall(stored);
         if (!sameArguments || secondCall) {
             throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga ("
                     + call.saga + ")"
@@ -312,11 +312,5 @@ public final class StepRunner {
                     + ". To run it several times, give @SagaStep a key"
                     + " that differs for each call.");
         }
-    }
-
-    /** A call of a step without a key is no retry if this work has already run the step, or another request has. */
-    private static boolean isSecondCall(StepCall call, StepRecord stored) {
-        return call.work.unkeyedSteps().contains(call.step.name())
-                || !stored.callId().equals(call.row.callId());
     }
 }

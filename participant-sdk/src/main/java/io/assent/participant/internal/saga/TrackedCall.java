@@ -16,7 +16,7 @@ final class TrackedCall {
     private final SagaWork work;
     private final String id;
     private final Subject subject;
-    private final Runnable allowRetry;
+    private final Runnable onLoss;
     private State state = State.IN_PROGRESS;
     private Success success = Success.WITHOUT_RECEIPT;
 
@@ -43,30 +43,34 @@ final class TrackedCall {
         WITHOUT_RECEIPT
     }
 
-    private TrackedCall(SagaContext saga, String id, Subject subject, Runnable allowRetry) {
+    private TrackedCall(SagaContext saga, String id, Subject subject, Runnable onLoss) {
         this.work = SagaWork.of(saga);
         this.id = id;
         this.subject = subject;
-        this.allowRetry = allowRetry;
+        this.onLoss = onLoss;
     }
 
     /**
      * Adds a call in progress to the context's tasks.
      *
      * @param id the ID of the call's doubt
-     * @param allowRetry lets an equal call count as a retry
+     * @param onLoss runs if the result is lost, and must let an equal call count as a retry
      */
-    static TrackedCall begin(SagaContext saga, String id, Subject subject, Runnable allowRetry) {
-        TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
-        SagaTask.add(saga, call);
+    static TrackedCall begin(SagaContext saga, String id, Subject subject, Runnable onLoss) {
+        TrackedCall call = new TrackedCall(saga, id, subject, onLoss);
+        SagaTask.addToEnclosingTasks(saga, call);
         return call;
     }
 
-    /** Adds a call that has succeeded to the context's work and tasks. It resolves the doubt about earlier attempts. */
-    static void addSuccess(SagaContext saga, String id, Subject subject, Success success, Runnable allowRetry) {
-        TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
+    /**
+     * Adds a call that has succeeded to the context's work and tasks. It resolves the doubt about earlier attempts.
+     *
+     * @param onLoss as for {@link #begin}
+     */
+    static void addSuccess(SagaContext saga, String id, Subject subject, Success success, Runnable onLoss) {
+        TrackedCall call = new TrackedCall(saga, id, subject, onLoss);
         call.onApplied(success);
-        SagaTask.add(saga, call);
+        SagaTask.addToEnclosingTasks(saga, call);
         call.resolveDoubtUnlessLost();
     }
 
@@ -103,10 +107,10 @@ final class TrackedCall {
 
     /** Notes that the application does not receive the result. A call in progress keeps the doubt of its start. */
     synchronized void onResultLost(Doubt.Kind kind, String detail) {
-        doubtIfApplied(kind, detail).ifPresent(doubt -> work.addDoubt(id, doubt));
+        doubtIfApplied(kind, detail).ifPresent(doubt -> work.addOrReplaceDoubt(id, doubt));
         if (state == State.APPLIED || state == State.IN_PROGRESS) {
             state = State.LOST;
-            allowRetry.run();
+            onLoss.run();
         }
     }
 }
