@@ -57,7 +57,7 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** The {@link #headerValue} when the header was last set, or null if it has not been set. */
+    /** The {@link #stableValue} when the header was last set, or null if it has not been set. */
     private @Nullable String reportedValue;
 
     /** The parameters of {@code end} that {@link ReleasedCallers} need, or null until they are known. */
@@ -145,7 +145,7 @@ final class BranchReportingResponse extends InterceptedResponse {
             state.rejectCallsInFlight();
         }
         state.incoming().rejection().ifPresent(message -> RejectedWork.onRaised(request, message));
-        if (status < SC_BAD_REQUEST) {
+        if (!isError(status)) {
             // An exception handler may have turned rejected work into a success, which must not commit.
             RejectedWork.escaped(request).ifPresent(state::abort);
         }
@@ -153,13 +153,22 @@ final class BranchReportingResponse extends InterceptedResponse {
         state.prepareAnswer();
     }
 
+    /** {@link #UNKNOWN_STATUS} is not an error, because the response may still indicate success. */
+    private static boolean isError(int status) {
+        return status >= SC_BAD_REQUEST;
+    }
+
     /** Aborts if the request has done work after its header was sent, because the caller would commit without it. */
     private void abortUnlessStillAccurate(int status, List<BranchMember> members) {
-        if (!headerValue(members).equals(reportedValue)
-                || enlistOrAbort(status, members).isPresent()) {
-            state.abort("the response was committed before the request's work had finished");
-            enlistment.abort(abortMessage(status));
+        if (stableValue(members).equals(reportedValue)) {
+            // The header is accurate, but the coordinators may still have to learn of an enlistment or an abort.
+            Optional<ProblemResponse> problem = enlistOrAbort(status, members);
+            if (problem.isEmpty()) {
+                return;
+            }
         }
+        state.abort("the response was committed before the request's work had finished");
+        enlistment.abort(abortMessage(status));
     }
 
     /** Informs the coordinators, and returns a problem if the response must not indicate success. */
@@ -176,14 +185,20 @@ final class BranchReportingResponse extends InterceptedResponse {
     private String abortMessage(int status) {
         Optional<AbortReason> reason = context.rollbackOnlyReason();
         Optional<FailedCall> call = state.outgoing().causeOfAbort(RejectedWork.handlerFailure(request));
-        String service = reason.map(AbortReason::branch)
+        String service = failedService(reason);
+        String failure = isError(status) ? String.valueOf(status) : "rollback-only";
+        AbortLabel label = call.map(FailedCall::label).orElseGet(() -> new AbortLabel(service, failure));
+        String explanation = call.map(FailedCall::explanation)
+                .or(() -> reason.map(AbortReason::message))
+                .orElse("A branch was rolled back");
+        return label.before(explanation);
+    }
+
+    /** Returns the participant that the reason names, or else this service's participant ID or address. */
+    private String failedService(Optional<AbortReason> reason) {
+        return reason.map(AbortReason::branch)
                 .or(() -> state.ownMembers().stream().findFirst().map(BranchMember::participant))
                 .orElseGet(() -> request.getServerName() + ":" + request.getServerPort());
-        String failure = status >= SC_BAD_REQUEST ? String.valueOf(status) : "rollback-only";
-        AbortLabel label = call.map(FailedCall::label).orElseGet(() -> new AbortLabel(service, failure));
-        return label.before(call.map(FailedCall::explanation)
-                .or(() -> reason.map(AbortReason::message))
-                .orElse("A branch was rolled back"));
     }
 
     /**
@@ -192,7 +207,7 @@ final class BranchReportingResponse extends InterceptedResponse {
      */
     private void keepOrUndo(OptionalWork work, int status) {
         int statusForCaller = isCommitted() ? getStatus() : status;
-        if (statusForCaller < SC_BAD_REQUEST) {
+        if (!isError(statusForCaller)) {
             work.beforeSuccess();
         } else if (HeaderValues.TRUE.equals(request.getHeader(Headers.UNDO))) {
             optionalResult = work.beforeError();
@@ -212,7 +227,7 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     private void setBranchHeader(int status, List<BranchMember> members) {
-        String value = headerValue(members);
+        String value = stableValue(members);
         if (!value.isEmpty()) {
             // Callers of earlier releases retry after 429 only if the header is exactly the end marker.
             boolean onlyEndMarker = members.isEmpty() && status == HttpStatus.TOO_MANY_REQUESTS.value();
@@ -249,8 +264,8 @@ final class BranchReportingResponse extends InterceptedResponse {
     private void rollBackAndReject(int status, ProblemResponse problem) throws IOException {
         local.rollBack(context);
         state.abort(problem.detail());
-        if (status >= SC_BAD_REQUEST) {
-            setBranchHeader(status, membersOrAbortIfTooMany());
+        if (isError(status)) {
+            setBranchHeader(status, membersOrAbortIfTooMany()); // The application's own error response can stay.
             return;
         }
         super.reset();
@@ -265,7 +280,7 @@ final class BranchReportingResponse extends InterceptedResponse {
      */
     private List<BranchMember> membersOrAbortIfTooMany() {
         List<BranchMember> members = state.answerMembers();
-        if (headerValue(members).length() <= BranchField.BRANCH_LIMIT) {
+        if (stableValue(members).length() <= BranchField.BRANCH_LIMIT) {
             return members;
         }
         context.setRollbackOnly("The call involved too many branches: their list exceeds 6 KiB");
@@ -280,9 +295,10 @@ final class BranchReportingResponse extends InterceptedResponse {
      * Returns the part of the header that must not change after it has been sent. {@link #setBranchHeader} adds the
      * parameters for rejected work and for a query without changes.
      */
-    private String headerValue(List<BranchMember> members) {
+    private String stableValue(List<BranchMember> members) {
         String value = serialize(members);
         String list = expectsEndMarker ? BranchField.ended(value) : value;
+        // The caller needs the result of an optional call only if there is work that the transaction can still commit.
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }

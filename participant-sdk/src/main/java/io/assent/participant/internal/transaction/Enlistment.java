@@ -103,12 +103,12 @@ final class Enlistment {
         List<Member> branches = ContextState.of(context).branchesWithChanges().stream()
                 .filter(branch -> !isKnownToCaller(branch))
                 .toList();
-        // The coordinators may have returned since an earlier request failed.
+        // A request that has failed earlier is sent again, because the coordinators may be available by now.
         requests.values().removeIf(request -> request.state() == Future.State.FAILED);
         // This thread enlists the first branch itself, while other threads enlist the rest.
         branches.stream().skip(1).forEach(this::start);
         for (Member branch : branches) {
-            Throwable failure = await(requestFor(branch));
+            Throwable failure = runOrAwait(requestFor(branch));
             if (failure != null) {
                 LOG.warn(
                         "Failed to enlist a branch, which will be rolled back: transaction={} branch={}: {}",
@@ -132,7 +132,7 @@ final class Enlistment {
     }
 
     /**
-     * Returns the branch's enlistment request, which may not have started.
+     * Returns the branch's enlistment request. If there is none, this method creates one but does not start it.
      *
      * <p>The request has a call count of zero, since the initiator is not known to have seen a response from the branch.
      * The count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
@@ -148,10 +148,14 @@ final class Enlistment {
         return enlisted;
     }
 
-    /** Runs the request unless another thread has started it, and returns its failure. Its own deadline limits the wait. */
-    private static @Nullable Throwable await(FutureTask<BranchView> request) {
+    /**
+     * Runs the request on this thread, or waits for the thread that has started it. Its own deadline limits the wait.
+     *
+     * @return the request's failure, or null if it has succeeded
+     */
+    private static @Nullable Throwable runOrAwait(FutureTask<BranchView> request) {
         try {
-            request.run();
+            request.run(); // Does nothing if the request is running or has completed.
             request.get();
             return null;
         } catch (ExecutionException e) {
@@ -183,7 +187,12 @@ final class Enlistment {
         return new ProblemResponse(type, detail + remedy, transaction);
     }
 
-    /** Requests abort, at most once. Otherwise an initiator that misses the NO vote could commit other branches. */
+    /**
+     * Asks the coordinators to abort, because an initiator that misses the NO vote could commit the other branches.
+     * Only the first call sends a request.
+     *
+     * @return a problem if that request has failed, or if the transaction has already committed
+     */
     Optional<ProblemResponse> abort(String message) {
         if (aborted) {
             return Optional.empty();

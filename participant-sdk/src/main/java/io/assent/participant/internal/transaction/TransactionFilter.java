@@ -146,7 +146,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         new ProblemResponse(ProblemType.NOT_READY, detail, context.id(), fallback).write(request, response);
     }
 
-    /** Sets the URL at which callers can reach other instances while this one shuts down. */
+    /** Sets the URL at which callers can reach other instances while this one shuts down. Only its origin is used. */
     public void setFallbackUrl(@Nullable URI url) {
         fallback = url == null ? null : URI.create(url.getScheme() + "://" + url.getRawAuthority());
     }
@@ -161,25 +161,20 @@ public final class TransactionFilter extends OncePerRequestFilter {
         enlistmentThreads.shutdown();
     }
 
+    /** Runs the application with the context bound to the thread, and reports the branches in its response. */
     private void serve(
             TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         LocalBranches branches = local.get();
         Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
-        if (HeaderValues.TRUE.equals(request.getHeader(Headers.REQUIRED))) {
-            // The caller cannot commit without the response, so the enlistment can overlap the work. Any other caller
-            // may stop waiting and commit, which an early enlistment would prevent.
-            ContextState.of(context).incoming().markRequired(enlistment::start);
-        }
+        enlistEarlyIfRequired(context, request, enlistment);
         BranchReportingResponse reporting =
                 new BranchReportingResponse(request, response, context, branches, enlistment, releasedCallers);
-        WebAsyncUtils.getAsyncManager(request)
-                .registerCallableInterceptor(
-                        CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));
+        propagateToCallables(context, request);
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR; // Applies if the application throws.
         try {
-            runApplication(branches.enterRequest(context, reporting::isCommitted), request, reporting, chain);
+            runApplication(context, branches, request, reporting, chain);
             status = request.isAsyncStarted() ? BranchReportingResponse.UNKNOWN_STATUS : reporting.getStatus();
         } finally {
             try {
@@ -192,6 +187,24 @@ public final class TransactionFilter extends OncePerRequestFilter {
         }
     }
 
+    /**
+     * Lets each branch enlist as soon as it has changes, if the caller cannot commit without the response. Any other
+     * caller may stop waiting and commit, which an early enlistment would prevent.
+     */
+    private static void enlistEarlyIfRequired(
+            TransactionContext context, HttpServletRequest request, Enlistment enlistment) {
+        if (HeaderValues.TRUE.equals(request.getHeader(Headers.REQUIRED))) {
+            ContextState.of(context).incoming().markRequired(enlistment::start);
+        }
+    }
+
+    /** Binds the context to the thread that runs a {@code Callable}, if the handler returns one. */
+    private static void propagateToCallables(TransactionContext context, HttpServletRequest request) {
+        WebAsyncUtils.getAsyncManager(request)
+                .registerCallableInterceptor(
+                        CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));
+    }
+
     /** Ends the context now or, if the request is asynchronous, when it completes. */
     private static void endWithRequest(
             TransactionContext context, HttpServletRequest request, BranchReportingResponse reporting) {
@@ -202,17 +215,19 @@ public final class TransactionFilter extends OncePerRequestFilter {
         }
     }
 
-    /** Runs the rest of the filter chain, and then closes the scope in which the thread may use the branches. */
+    /** Runs the rest of the filter chain, during which this thread may work in the service's branches. */
     private static void runApplication(
-            TransactionContext.Scope entered,
+            TransactionContext context,
+            LocalBranches branches,
             HttpServletRequest request,
             HttpServletResponse response,
             FilterChain chain)
             throws ServletException, IOException {
+        TransactionContext.Scope entered = branches.enterRequest(context, response::isCommitted);
         try {
             chain.doFilter(request, response);
         } catch (ServletException | RuntimeException e) {
-            if (!handle(NestedExceptionUtils.getMostSpecificCause(e), request, response)) {
+            if (!tryHandle(NestedExceptionUtils.getMostSpecificCause(e), request, response)) {
                 throw e;
             }
         } finally {
@@ -225,7 +240,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
      *
      * @return false if the exception is left to the container
      */
-    private static boolean handle(Throwable failure, HttpServletRequest request, HttpServletResponse response)
+    private static boolean tryHandle(Throwable failure, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
         if (failure instanceof BranchRefusedException rejection && !response.isCommitted()) {
             response.reset();
