@@ -77,13 +77,13 @@ public final class ThreadAffinity {
     }
 
     private static boolean holdsLock(StackWalker.StackFrame frame) {
-        ThreadAffinity method = new ThreadAffinity(frame.getDeclaringClass());
-        method.scan(
+        ThreadAffinity scanner = new ThreadAffinity(frame.getDeclaringClass());
+        scanner.scan(
                 Type.getInternalName(frame.getDeclaringClass()),
                 frame.getMethodName() + frame.getDescriptor(),
                 /* callsToFollow= */ 0);
         // A method that will unlock has probably locked before the call that is running now.
-        return method.uses.contains(Use.UNLOCK) || method.uses.contains(Use.MONITOR);
+        return scanner.uses.contains(Use.UNLOCK) || scanner.uses.contains(Use.MONITOR);
     }
 
     /** Returns what the callback undoes without having done it itself, so that it depends on the request's thread. */
@@ -104,13 +104,19 @@ public final class ThreadAffinity {
                 : Optional.empty();
     }
 
+    /**
+     * Adds the uses of one method, and of the methods that it calls, to {@link #uses}.
+     *
+     * @param owner the internal name of the method's class, such as {@code com/example/Order}
+     * @param signature the method's name and descriptor, such as {@code afterCompletion(I)V}
+     */
     private void scan(String owner, String signature, int callsToFollow) {
         if (callsToFollow < 0 || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
             return;
         }
         Bytecode.read(owner, origin.getClassLoader(), (access, method) -> {
             if (!signature.equals(method)) {
-                return null;
+                return null; // Skips the other methods of the class.
             }
             if ((access & Opcodes.ACC_SYNCHRONIZED) != 0) {
                 uses.add(Use.MONITOR);

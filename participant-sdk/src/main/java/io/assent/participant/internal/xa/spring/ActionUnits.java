@@ -29,7 +29,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
 
     /**
      * A running unit of work in a branch that can write. Such a branch has a row in {@code assent_branch}, which will
-     * later prove whether it has committed (F2).
+     * later prove whether it has committed (rule F2).
      *
      * @param participant the ID of the participant in whose branch the unit works
      * @param isInMainDatabase whether that is the service's main participant
@@ -101,12 +101,21 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      */
     public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
         if (units.position().isSeparate()) {
-            for (UnitOfWork unit : changedUnitsStillBound()) {
-                LiveBranch branch = unit.enterBranchIfNeeded();
-                Object unused = work.apply(describe(unit, branch));
-            }
-            return;
+            inChangedUnitsStillBound(work);
+        } else {
+            inUnitOfEachChangedParticipant(action, work);
         }
+    }
+
+    private void inChangedUnitsStillBound(Function<WritingUnit, @Nullable Object> work) {
+        for (UnitOfWork unit : changedUnitsStillBound()) {
+            LiveBranch branch = unit.enterBranchIfNeeded();
+            Object unused = work.apply(describe(unit, branch));
+        }
+    }
+
+    /** Runs the work in each participant's active unit, or in a new unit if the participant has none. */
+    private void inUnitOfEachChangedParticipant(String action, Function<WritingUnit, @Nullable Object> work) {
         TransactionContext context = prepareThread(action);
         List<XaParticipant> participants = changedOrMainParticipants(context);
         Scope entered = units.enterMethod(context); // Lets a plain Spring transaction become a unit, even in a request.
@@ -125,7 +134,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         List<XaParticipant> changed = all.stream()
                 .filter(participant -> units.hasChanges(participant, context))
                 .toList();
-        return changed.isEmpty() ? all.subList(0, 1) : changed;
+        return changed.isEmpty() ? all.subList(0, 1) : changed; // The main participant comes first.
     }
 
     /** Returns whether this thread's changes may belong to a distributed transaction. */

@@ -26,7 +26,7 @@ final class Attempt {
     private final BranchAccess access;
     private final TransactionContext.Scope watchingCalls;
 
-    /** Null unless {@link #begin} has succeeded. */
+    /** Null unless {@link #setSavepoint} has succeeded. */
     private @Nullable Savepoint savepoint;
 
     /** The host of a writing call that the unit has made, possibly on another thread. */
@@ -64,7 +64,7 @@ final class Attempt {
     }
 
     /** Sets the savepoint to which the attempt returns. */
-    void begin() {
+    void setSavepoint() {
         access.setSavepoint().ifPresent(created -> savepoint = created);
     }
 
@@ -96,7 +96,7 @@ final class Attempt {
      * @param inLaterUnit reports whether the thread that asks is running a later unit in the branch
      * @return false if the call has already failed
      */
-    boolean registerWithCall(
+    boolean tryRegisterUndo(
             OptionalWork call, LiveBranch branch, UnitCallbacks callbacks, BooleanSupplier inLaterUnit) {
         int position = branch.endedUnits().kept() + 1; // The branch has not counted this unit yet.
         boolean writing = branch.work().filter(Work::writing).isPresent();

@@ -66,10 +66,10 @@ public final class BranchInterceptor implements MethodInterceptor {
             if (method.annotation().outside() == BranchOutside.LOCAL) {
                 localCalls.get().onCall(method.name(), /* local= */ false);
             }
-            units.endCompletedUnit();
+            units.endCompletedUnit(); // Until it has ended, it determines the thread's position.
         }
         Predicate<Fact> facts = new ThreadFacts(units, method.manager(), method.definition())
-                .or(fact -> fact == Fact.MAY_RUN_LOCALLY && mayRunLocally(method));
+                .with(Fact.MAY_RUN_LOCALLY, () -> mayRunLocally(method));
         Destination destination = Destination.of(Hook.BRANCH, units.position(), method.definition(), facts);
         return switch (destination) {
             case LOCAL -> invokeLocally(invocation, method);
@@ -180,6 +180,7 @@ public final class BranchInterceptor implements MethodInterceptor {
 
     private @Nullable Object invokeInNewUnit(MethodInvocation invocation, BranchMethod method) throws Throwable {
         XaParticipant participant = units.participants().of(method.manager()).orElseThrow();
+        // The unit uses the request's persistence context, if that can change to the branch's connection.
         TransactionContext.Scope lent =
                 participant.requestResources(method.manager()).lend();
         try (lent) {
@@ -191,8 +192,7 @@ public final class BranchInterceptor implements MethodInterceptor {
     private @Nullable Object invokeInUnit(MethodInvocation invocation, BranchMethod method, XaParticipant participant)
             throws Throwable {
         TransactionContext context = Objects.requireNonNull(TransactionContext.current());
-        // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
-        boolean retryable = method.retryable() && !context.isInitiated();
+        // This must precede the unit, whose beginning rolls back the branch if a failed attempt is still pending.
         Optional<FailedAttempt> previous = participant.retries().takeRetriedBy(context, invocation);
         UnitOfWork unit = beginUnit(method, participant, context);
         boolean canCommit;
@@ -201,28 +201,19 @@ public final class BranchInterceptor implements MethodInterceptor {
             if (mayRelyOnCallerLock(method, context)) {
                 unit.access().onReadModifyWrite(method.callerLock()::raiseIsolation);
             }
-            if (retryable) {
+            if (isRetryable(method, context)) {
                 previous.ifPresent(unit::prepareRetry);
-                unit.attempt().begin();
+                unit.attempt().setSavepoint();
             }
             result = method.invoke(invocation, () -> checkConnection(unit, method));
         } catch (Throwable failure) {
-            unit.failed(failure);
-            if (retryable && unit.undoForRetry()) {
-                participant.retries().add(participant.memberIn(context), invocation, failure);
-            } else if (isKeptByRollbackRule(unit, method, failure)) {
-                // The error response to an optional call would otherwise undo the work.
-                ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keep);
-            }
+            handleFailure(unit, invocation, method, failure);
             throw failure;
         } finally {
-            try {
-                unit.resources().releaseConnection();
-            } finally {
-                canCommit = units.end(unit);
-            }
+            canCommit = endUnit(unit);
         }
-        // A method that has set rollback-only returns normally, as it does in Spring. The transaction aborts.
+        // A method that has set rollback-only has no local commit. It returns normally, as it does in Spring, and the
+        // transaction aborts. After a local commit, however, the caller must learn that the work is gone.
         if (!canCommit && unit.isLocallyCommitted()) {
             throw rolledBackMeanwhile(unit, context);
         }
@@ -237,6 +228,40 @@ public final class BranchInterceptor implements MethodInterceptor {
             unit.access().declareReadOnly();
         }
         return unit;
+    }
+
+    /**
+     * Records the method's exception. The work is then undone for a retry, or kept as a rollback rule asks. In any
+     * other case, the end of the unit decides what becomes of it.
+     */
+    private static void handleFailure(
+            UnitOfWork unit, MethodInvocation invocation, BranchMethod method, Throwable failure) {
+        TransactionContext context = unit.context();
+        unit.failed(failure);
+        boolean undone = isRetryable(method, context) && unit.undoForRetry();
+        if (undone) {
+            XaParticipant participant = unit.owner();
+            participant.retries().add(participant.memberIn(context), invocation, failure);
+        } else if (isKeptByRollbackRule(unit, method, failure)) {
+            // The error response to an optional call would otherwise undo the work.
+            ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keep);
+        }
+    }
+
+    /** Releases the persistence context's connection, ends the unit, and returns whether the branch can commit. */
+    private boolean endUnit(UnitOfWork unit) {
+        boolean canCommit;
+        try {
+            unit.resources().releaseConnection();
+        } finally {
+            canCommit = units.end(unit);
+        }
+        return canCommit;
+    }
+
+    /** An initiator cannot retry, because a failed method marks its whole transaction rollback-only, as in Spring. */
+    private static boolean isRetryable(BranchMethod method, TransactionContext context) {
+        return method.retryable() && !context.isInitiated();
     }
 
     /** Checks that the method's Spring transaction uses the branch's connection, at the isolation level it needs. */

@@ -9,7 +9,6 @@ import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.Destination.Hook;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -72,6 +71,7 @@ public class BranchListener implements TransactionExecutionListener {
 
     /** Returns the destination of a new transaction, after ending any unit that only awaits the release of its connection. */
     final Destination decide(Hook hook, TransactionDefinition definition) {
+        // The mark of independent work is tied to the innermost unit, so ending that unit would remove the mark.
         if (units.position() != WorkPosition.INDEPENDENT) {
             units.endCompletedUnit();
         }
@@ -87,8 +87,7 @@ public class BranchListener implements TransactionExecutionListener {
     final void execute(
             Destination destination, @Nullable TransactionExecution transaction, TransactionDefinition definition) {
         switch (destination) {
-            case JOIN_UNIT -> startUnit(transaction, () -> units.innermost().orElseThrow());
-            case BEGIN_UNIT -> startUnit(transaction, () -> beginUnit(definition));
+            case JOIN_UNIT, BEGIN_UNIT -> startUnit(destination, transaction, definition);
             default -> stayOutsideUnits(destination, definition);
         }
     }
@@ -111,17 +110,24 @@ public class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    private void startUnit(@Nullable TransactionExecution transaction, Supplier<UnitOfWork> unit) {
+    /** Associates the transaction with a new unit, or with the one that a {@code @Branch} method has just begun. */
+    private void startUnit(
+            Destination destination, @Nullable TransactionExecution transaction, TransactionDefinition definition) {
+        requireSynchronization();
+        if (transaction != null) {
+            UnitOfWork unit =
+                    destination == Destination.JOIN_UNIT ? units.innermost().orElseThrow() : beginUnit(definition);
+            unit.startAs(transaction, name);
+            log.unitStarted(unit);
+        }
+    }
+
+    private void requireSynchronization() {
         if (manager instanceof AbstractPlatformTransactionManager settings
                 && settings.getTransactionSynchronization()
                         == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
             throw new IllegalStateException("The transaction manager \"" + name
                     + "\" has transaction synchronization disabled. Enable it, because branches require it.");
-        }
-        if (transaction != null) {
-            UnitOfWork starting = unit.get();
-            starting.startAs(transaction, name);
-            log.unitStarted(starting);
         }
     }
 
@@ -161,10 +167,11 @@ public class BranchListener implements TransactionExecutionListener {
         if (unit == null) {
             return;
         }
-        if (failure == null) {
-            follow(unit, transaction);
-        } else if (!unit.isOfBranchMethod()) {
-            units.end(unit);
+        boolean hasBegun = failure == null;
+        if (unit.isOfBranchMethod()) {
+            followUnitOfBranchMethod(unit, hasBegun);
+        } else {
+            followPlainUnit(unit, transaction, hasBegun);
         }
     }
 
@@ -183,16 +190,24 @@ public class BranchListener implements TransactionExecutionListener {
         return !transaction.isReadOnly() && units.position().isOutsideUnits() && !KnownCaller.BEAN_CREATION.isOnStack();
     }
 
-    /** Follows a unit whose Spring transaction has begun. {@link BranchInterceptor} does the rest for its own units. */
-    private void follow(UnitOfWork unit, TransactionExecution transaction) {
-        unit.recordBoundResource();
-        if (unit.isOfBranchMethod()) {
-            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit, () -> {}));
-        } else {
-            Scope enclosing = initiatingMethods.enclose(manager, unit, transaction);
-            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit, enclosing));
-            fetchConnection(unit);
+    /** Follows a unit that {@link BranchInterceptor} ends, even if its Spring transaction has failed to begin. */
+    private void followUnitOfBranchMethod(UnitOfWork unit, boolean hasBegun) {
+        if (hasBegun) {
+            unit.recordBoundResource();
+            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
         }
+    }
+
+    /** Follows a unit without {@code @Branch}, which this listener has begun and must therefore end. */
+    private void followPlainUnit(UnitOfWork unit, TransactionExecution transaction, boolean hasBegun) {
+        if (!hasBegun) {
+            units.end(unit);
+            return;
+        }
+        unit.recordBoundResource();
+        Scope enclosing = initiatingMethods.enclose(manager, unit, transaction);
+        TransactionSynchronizationManager.registerSynchronization(new PlainUnitSynchronization(unit, enclosing));
+        tryFetchConnection(unit);
     }
 
     /**
@@ -203,9 +218,9 @@ public class BranchListener implements TransactionExecutionListener {
      * stay bound to the thread, and later requests would join it and never commit. The proxy tries again at the first
      * statement or at the commit, where Spring handles the failure.
      */
-    private static void fetchConnection(UnitOfWork unit) {
+    private static void tryFetchConnection(UnitOfWork unit) {
         try {
-            unit.access().isUsedByCurrentTransaction(); // Unwraps the connection, which a lazy proxy must then fetch.
+            unit.fetchConnection();
         } catch (RuntimeException | Error failure) {
             unit.access().recordViolation("the local transaction could not obtain its connection: " + failure);
         }
@@ -220,14 +235,15 @@ public class BranchListener implements TransactionExecutionListener {
             return;
         }
         warnOnceAboutOtherListeners();
-        Runnable defer = () -> {
-            deferCallbacks(unit);
-            unit.prepareCallbacks(units.contextCarrier());
-        };
         // UnitSynchronization.beforeCompletion has already deferred the callbacks, but new ones can appear twice more:
         // from another before-completion callback, and from an entity listener during the commit's last flush.
-        defer.run();
-        unit.access().expectCommit(defer);
+        deferAndPrepareCallbacks(unit);
+        unit.access().expectCommit(() -> deferAndPrepareCallbacks(unit));
+    }
+
+    private void deferAndPrepareCallbacks(UnitOfWork unit) {
+        deferCallbacks(unit);
+        unit.prepareCallbacks(units.contextCarrier());
     }
 
     private void warnOnceAboutOtherListeners() {
@@ -285,15 +301,13 @@ public class BranchListener implements TransactionExecutionListener {
         return units.innermost().filter(unit -> unit.runsAs(transaction)).orElse(null);
     }
 
-    /** Tracks the life cycle of the unit's own Spring transaction. */
-    private final class UnitSynchronization implements TransactionSynchronization {
+    /** Keeps a unit's state in step with its Spring transaction, and defers its callbacks. It does not end the unit. */
+    private class UnitSynchronization implements TransactionSynchronization {
 
-        private final UnitOfWork unit;
-        private final Scope enclosing;
+        final UnitOfWork unit;
 
-        UnitSynchronization(UnitOfWork unit, Scope enclosing) {
+        UnitSynchronization(UnitOfWork unit) {
             this.unit = unit;
-            this.enclosing = enclosing;
         }
 
         @Override
@@ -316,9 +330,6 @@ public class BranchListener implements TransactionExecutionListener {
         @Override
         public void beforeCommit(boolean readOnly) {
             unit.rejectForeignResources();
-            if (!unit.isOfBranchMethod()) {
-                unit.requireBranchConnection();
-            }
         }
 
         @Override
@@ -328,13 +339,34 @@ public class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void afterCompletion(int status) {
-            enclosing.close();
             unit.complete(status == STATUS_COMMITTED);
             log.unitCompleted(unit);
-            if (!unit.isOfBranchMethod()) {
-                // Wrappers may still run statements while the connection is closed.
-                unit.access().whenReleased(units::endCompletedUnit);
-            }
+        }
+    }
+
+    /** Also checks the connection and ends the unit, as {@link BranchInterceptor} does for its own units. */
+    private final class PlainUnitSynchronization extends UnitSynchronization {
+
+        /** The result of {@link InitiatingMethods#enclose}, which lasts as long as the Spring transaction. */
+        private final Scope enclosing;
+
+        PlainUnitSynchronization(UnitOfWork unit, Scope enclosing) {
+            super(unit);
+            this.enclosing = enclosing;
+        }
+
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            super.beforeCommit(readOnly);
+            unit.requireBranchConnection();
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            enclosing.close();
+            super.afterCompletion(status);
+            // The unit cannot end yet, because wrappers may still run statements while the connection is closed.
+            unit.access().whenReleased(units::endCompletedUnit);
         }
     }
 }

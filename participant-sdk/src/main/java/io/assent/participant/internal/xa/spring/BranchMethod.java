@@ -63,7 +63,10 @@ record BranchMethod(
         EnclosingMethod enclosing,
         Supplier<OrmSupport> orm) {
 
-    /** The attribute of an invocation that holds the status of the transaction that the advice has begun. */
+    /**
+     * The attribute of an invocation that holds the status of the transaction that the advice has begun, for {@link
+     * BranchInterceptor#passOnRollbackOnly}.
+     */
     static final String STATUS = BranchMethod.class.getName();
 
     private static final List<String> RETRY_ANNOTATIONS = List.of(
@@ -88,15 +91,11 @@ record BranchMethod(
                 branch.isolation() != Isolation.DEFAULT ? branch.isolation() : SpringTransactions.isolationOf(declared);
         String qualifiedName = ClassUtils.getQualifiedMethodName(method, type);
         boolean readOnly = isReadOnly(method, declared, branch, branchIsOnMethod);
-        DefaultTransactionDefinition inBranch = new DefaultTransactionDefinition();
-        inBranch.setName(qualifiedName);
-        inBranch.setReadOnly(readOnly);
-        inBranch.setTimeout(declared.getTimeout());
-        DefaultTransactionDefinition local = new DefaultTransactionDefinition(inBranch);
-        local.setIsolationLevel(isolation.value());
+        DefaultTransactionDefinition inBranch = newDefinition(qualifiedName, readOnly, declared, Isolation.DEFAULT);
+        DefaultTransactionDefinition local = newDefinition(qualifiedName, readOnly, declared, isolation);
         Predicate<Throwable> rollbackOn = spring.rollbackOn(invocation, branch.rollbackFor(), branch.noRollbackFor());
         PlatformTransactionManager manager = spring.manager(branch.transactionManager(), invocation);
-        boolean transactional = EnclosingTransaction.begins(declaredOrNull);
+        boolean declaresTransaction = EnclosingTransaction.begins(declaredOrNull);
         boolean declaresIsolation = isolation != Isolation.DEFAULT;
         return new BranchMethod(
                 name,
@@ -110,8 +109,19 @@ record BranchMethod(
                 spring.invoker(manager, inBranch, rollbackOn),
                 spring.invoker(manager, local, rollbackOn),
                 local,
-                new EnclosingMethod(qualifiedName, transactional, declaresIsolation),
+                new EnclosingMethod(qualifiedName, declaresTransaction, declaresIsolation),
                 orm);
+    }
+
+    /** Creates a definition with the propagation {@code REQUIRED}. Only its timeout comes from the declared one. */
+    private static DefaultTransactionDefinition newDefinition(
+            String name, boolean readOnly, TransactionDefinition declared, Isolation isolation) {
+        DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
+        definition.setName(name);
+        definition.setReadOnly(readOnly);
+        definition.setTimeout(declared.getTimeout());
+        definition.setIsolationLevel(isolation.value());
+        return definition;
     }
 
     /**
@@ -120,7 +130,7 @@ record BranchMethod(
      */
     private static boolean isReadOnly(
             Method method, TransactionDefinition declared, Branch branch, boolean branchIsOnMethod) {
-        if (!isTransactional(method)) {
+        if (!hasTransactionalAnnotation(method)) {
             return branch.readOnly();
         }
         return declared.isReadOnly() || (branchIsOnMethod && branch.readOnly());
@@ -136,7 +146,7 @@ record BranchMethod(
         }
     }
 
-    private static boolean isTransactional(Method method) {
+    private static boolean hasTransactionalAnnotation(Method method) {
         MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         return annotations.isPresent(Transactional.class) || annotations.isPresent("jakarta.transaction.Transactional");
     }
@@ -165,7 +175,7 @@ record BranchMethod(
     Object invoke(MethodInvocation invocation, Runnable check) throws Throwable {
         ThrowingCall call = () -> transaction.invoke(invocation, () -> {
             rollBackIfRejected(check);
-            return enclose(invocation);
+            return proceedEnclosing(invocation);
         });
         return readOnly ? call.run() : independentWrites.watch(call);
     }
@@ -173,7 +183,7 @@ record BranchMethod(
     /** Invokes the method in the unit of work of its caller. */
     @Nullable
     Object invokeJoining(MethodInvocation invocation) throws Throwable {
-        return transaction.invoke(invocation, () -> join(invocation));
+        return transaction.invoke(invocation, () -> proceedJoining(invocation));
     }
 
     /**
@@ -184,14 +194,14 @@ record BranchMethod(
     Object invokeLocally(MethodInvocation invocation) throws Throwable {
         return localTransaction.invoke(invocation, () -> {
             if (!TransactionAspectSupport.currentTransactionStatus().isNewTransaction()) {
-                return join(invocation);
+                return proceedJoining(invocation);
             }
-            return enclosing.isTransactional() ? proceed(invocation) : enclose(invocation);
+            return enclosing.isTransactional() ? proceed(invocation) : proceedEnclosing(invocation);
         });
     }
 
     /** Proceeds in an {@link EnclosingTransaction}, which applies the attributes of the transactions that join it. */
-    private @Nullable Object enclose(MethodInvocation invocation) throws Throwable {
+    private @Nullable Object proceedEnclosing(MethodInvocation invocation) throws Throwable {
         EnclosingTransaction entered =
                 enclosing.enter(manager, () -> new RequestResources(manager, orm.get()).connection());
         try (entered) {
@@ -203,7 +213,7 @@ record BranchMethod(
      * Proceeds in the caller's Spring transaction, and asks that for the isolation level in {@code @Branch}. A level in
      * {@code @Transactional} needs no such step, because it is applied when that annotation's transaction joins.
      */
-    private @Nullable Object join(MethodInvocation invocation) throws Throwable {
+    private @Nullable Object proceedJoining(MethodInvocation invocation) throws Throwable {
         if (annotation.isolation() != Isolation.DEFAULT) {
             EnclosingTransaction.join(
                     manager, definition, TransactionAspectSupport.currentTransactionStatus()::isCompleted);

@@ -171,7 +171,7 @@ enum Destination {
             return REJECT_FOREIGN_MANAGER; // Even with REQUIRES_NEW, which suspends only its own manager's transaction.
         }
         if (facts.test(Fact.UNIT_AWAITS_TRANSACTION)) {
-            return JOIN_UNIT;
+            return JOIN_UNIT; // This is the transaction of the @Branch method that has just begun the unit.
         }
         return mayWrite ? INDEPENDENT : READ_OUTSIDE_UNITS;
     }
@@ -211,7 +211,10 @@ enum Destination {
                 : REJECT_UNOBSERVABLE_WRITES;
     }
 
-    /** {@code NOT_SUPPORTED}, after Spring has suspended any transaction of the same manager. */
+    /**
+     * {@code NOT_SUPPORTED}, after Spring has suspended any transaction of the same manager. Work that does not become
+     * independent goes where the thread's current work goes.
+     */
     private static Destination ofNotSupported(WorkPosition position, boolean readOnly, Predicate<Fact> facts) {
         if (!facts.test(Fact.HAS_CONTEXT)) {
             return LOCAL;
@@ -219,22 +222,26 @@ enum Destination {
         if (position.isSeparate()) {
             return INDEPENDENT;
         }
-        // Spring has left any running unit alone, so that is another manager's. The SDK suspends it only for the
-        // manager of another participant.
-        boolean inUnit = position == WorkPosition.IN_UNIT;
-        boolean isMeantToBeIndependent =
-                !facts.test(Fact.OF_INITIATING_METHOD) && (!inUnit || facts.test(Fact.UNIT_IS_OF_OTHER_PARTICIPANT));
-        if (isMeantToBeIndependent) {
-            if (facts.test(Fact.END_IS_OBSERVABLE)) {
-                return BEGIN_INDEPENDENT;
-            }
-            // The thread cannot be marked as independent, because nothing would remove the mark.
-            boolean innerTransactionsBecomeUnits = inUnit || position == WorkPosition.BETWEEN_UNITS;
-            if (!readOnly && innerTransactionsBecomeUnits) {
-                return REJECT_UNOBSERVABLE_END;
-            }
+        Destination current = position == WorkPosition.IN_UNIT ? JOIN_UNIT : READ_OUTSIDE_UNITS;
+        if (!asksForIndependence(position, facts)) {
+            return current;
         }
-        // The work does not become independent, so it goes where the thread's work already goes.
-        return inUnit ? JOIN_UNIT : READ_OUTSIDE_UNITS;
+        if (facts.test(Fact.END_IS_OBSERVABLE)) {
+            return BEGIN_INDEPENDENT;
+        }
+        // The thread cannot be marked as independent, because nothing would remove the mark. Where the work's writes
+        // would then become part of the branch, contrary to its propagation, it is rejected.
+        boolean writesWouldJoinBranch = position == WorkPosition.IN_UNIT || position == WorkPosition.BETWEEN_UNITS;
+        return !readOnly && writesWouldJoinBranch ? REJECT_UNOBSERVABLE_END : current;
+    }
+
+    /** Returns whether {@code NOT_SUPPORTED} applies to the distributed transaction, and not only to a local one. */
+    private static boolean asksForIndependence(WorkPosition position, Predicate<Fact> facts) {
+        if (facts.test(Fact.OF_INITIATING_METHOD)) {
+            return false; // It only says that the method has no Spring transaction of its own.
+        }
+        // A unit that is still running has another manager, or Spring would have suspended it. The work leaves that
+        // unit only if it uses the database of another participant.
+        return position != WorkPosition.IN_UNIT || facts.test(Fact.UNIT_IS_OF_OTHER_PARTICIPANT);
     }
 }

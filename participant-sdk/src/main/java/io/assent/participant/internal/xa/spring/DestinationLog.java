@@ -103,6 +103,7 @@ record DestinationLog(String manager, UnitOfWorkTracker units) {
     private String explain(Destination destination, TransactionDefinition definition) {
         return switch (destination) {
             case LOCAL -> STAYS_LOCAL;
+            // Only NOT_SUPPORTED is logged with this destination. A transaction that starts a unit is logged as such.
             case JOIN_UNIT -> "does not leave the branch, because its manager cannot suspend the enclosing transaction";
             case BEGIN_INDEPENDENT, INDEPENDENT -> "stays local, because " + whyIndependent(definition);
             case READ_OUTSIDE_UNITS -> "does not join the branch and may only read, because " + whyOutside(definition);

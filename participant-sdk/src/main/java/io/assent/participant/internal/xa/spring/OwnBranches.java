@@ -76,11 +76,15 @@ public record OwnBranches(
 
     @Override
     public Scope join(TransactionContext context) {
-        return units.entryInto(context) != EntryPoint.NONE ? enter(context) : () -> {};
+        // A thread to which only the context was propagated must not gain access to the branch by joining.
+        boolean threadMayUseBranch = units.entryInto(context) != EntryPoint.NONE;
+        return threadMayUseBranch ? enter(context) : () -> {};
     }
 
     /**
-     * Prepares the thread for an initiating method. Closing the result does the following, in this order:
+     * Prepares the thread for a {@code @DistributedTransactional} method, or for the initiator's callbacks after it.
+     * Each local transaction then becomes a unit of work, and the request's persistence context is set aside. Closing
+     * the result does the following, in this order:
      *
      * <ol>
      *   <li>It checks that no entity was modified and never saved, if this is the outermost such method.
@@ -90,30 +94,39 @@ public record OwnBranches(
      */
     @Override
     public Scope enter(TransactionContext context) {
-        boolean outermost = units.entryInto(context) != EntryPoint.METHOD
-                && units.innermost().isEmpty();
+        boolean isOutermost = !isInsideMethodOrUnit(context);
         RequestResources request = new RequestResources(manager.get(), orm);
-        Scope entered = units.enterMethod(context)::close;
+        TransactionContext.Scope methodScope = units.enterMethod(context);
+        TransactionContext.Scope entityWatch = () -> {};
         try {
-            if (outermost) {
-                entered = closingInOrder(watchEntities(context, request), entered);
+            if (isOutermost) {
+                entityWatch = orm.watchEntities(context, requestSessionToWatch(context, request));
             }
-            return closingInOrder(entered, request.suspend());
+            TransactionContext.Scope requestSuspension = request.suspend();
+            return closingInOrder(closingInOrder(entityWatch, methodScope), requestSuspension);
         } catch (RuntimeException | Error failure) {
-            entered.close();
+            closingInOrder(entityWatch, methodScope).close();
             throw failure;
         }
     }
 
-    /**
-     * Watches for entities that are modified and never saved. The initiator enters a second time to run the
-     * before-commit callbacks. The request's entities are then left out, because they were checked after the method.
-     */
-    private TransactionContext.Scope watchEntities(TransactionContext context, RequestResources request) {
-        boolean forCallbacks = !ContextState.of(context).synchronizations().isEmpty();
-        return orm.watchEntities(context, forCallbacks ? null : request.idle());
+    private boolean isInsideMethodOrUnit(TransactionContext context) {
+        return units.entryInto(context) == EntryPoint.METHOD
+                || units.innermost().isPresent();
     }
 
+    /**
+     * Returns the request's persistence context if its entities have yet to be checked, or else null.
+     *
+     * <p>An initiator enters once for its method, and again to run any callbacks that the method has registered. If
+     * there are callbacks, the method has therefore ended, and the request's entities were checked at that point.
+     */
+    private static @Nullable Object requestSessionToWatch(TransactionContext context, RequestResources request) {
+        boolean methodHasEnded = !ContextState.of(context).synchronizations().isEmpty();
+        return methodHasEnded ? null : request.idle();
+    }
+
+    /** Returns a scope that closes the first scope, and then the second even if the first has thrown. */
     private static Scope closingInOrder(TransactionContext.Scope first, TransactionContext.Scope second) {
         return () -> {
             try (second) {

@@ -63,8 +63,9 @@ record OwnMember(
         state().workBegan(identity.participant());
         Work work = branch.work()
                 .orElseThrow(() -> new IllegalStateException("A branch with a running unit of work must be open"));
-        int calls = context.isInitiated() ? recorded().map(BranchMember::seen).orElse(0) + 1 : 1;
-        state().reportOwn(identity.member(work, calls, null));
+        int earlierCalls =
+                context.isInitiated() ? recorded().map(BranchMember::seen).orElse(0) : 0;
+        state().reportOwn(identity.member(work, earlierCalls + 1, /* vote= */ null));
         recordUse(branch, work);
     }
 
@@ -73,7 +74,7 @@ record OwnMember(
      * before the response is sent, so that a lost response cannot hide it from the commit (rule L9).
      */
     void recordUse(LiveBranch branch, Work work) {
-        state().incoming().used(identity.member(work, 1, null).member(), branch.mayHaveChanges());
+        state().incoming().used(identity.member(work, 1, /* vote= */ null).member(), branch.mayHaveChanges());
     }
 
     /**
@@ -159,6 +160,10 @@ record OwnMember(
         return incarnations.register(transaction);
     }
 
+    /**
+     * Prepares the branch and returns its vote, or empty if the branch is gone, has another token or has a running
+     * unit. If it cannot commit for a known reason, the transaction is marked rollback-only with that reason.
+     */
     private Optional<Vote> prepare(TransactionId transaction, BranchMember member) {
         Optional<Vote> vote = branches.find(transaction)
                 .flatMap(branch -> branch.vote(member.member().token()));

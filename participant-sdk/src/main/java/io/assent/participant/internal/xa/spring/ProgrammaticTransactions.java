@@ -42,8 +42,8 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
 
     private static final Logger LOG = LoggerFactory.getLogger(ProgrammaticTransactions.class);
 
-    /** Has one entry for each open independent transaction, keyed by the manager's transaction object. */
-    private final Map<Object, Scope> independent = new ConcurrentHashMap<>();
+    /** The scope of each open independent transaction of any thread, keyed by the manager's transaction object. */
+    private final Map<Object, Scope> independentScopes = new ConcurrentHashMap<>();
 
     private ProgrammaticTransactions(String name, PlatformTransactionManager manager, UnitOfWorkTracker units) {
         super(name, manager, units);
@@ -82,7 +82,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     @Override
     public @Nullable Object intercept(Object target, Method method, Object[] arguments, MethodProxy original)
             throws Throwable {
-        if (isThreadUninvolved()) {
+        if (hasNothingToObserve()) {
             if (DestinationLog.isEnabled() && method.getName().equals(ManagerSubclass.BEGIN)) {
                 log.decided(Destination.LOCAL, (TransactionDefinition) arguments[1]);
             }
@@ -93,14 +93,18 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
             case ManagerSubclass.BEGIN -> begin(arguments[0], (TransactionDefinition) arguments[1], call);
             case ManagerSubclass.SYNCHRONIZE ->
                 synchronize((DefaultTransactionStatus) arguments[0], (TransactionDefinition) arguments[1], call);
-            default -> cleanUp(arguments[0], call);
+            default -> cleanUp(arguments[0], call); // ManagerSubclass.CLEAN_UP
         }
         return null; // All three methods are void.
     }
 
-    private boolean isThreadUninvolved() {
+    /**
+     * Returns whether the manager's method can run as it does without the SDK. It cannot while an independent
+     * transaction is open, because the call may be the cleanup that has to close its scope.
+     */
+    private boolean hasNothingToObserve() {
         return units.position() == WorkPosition.NO_TRANSACTION
-                && independent.isEmpty()
+                && independentScopes.isEmpty()
                 && !EnclosingTransaction.exists();
     }
 
@@ -134,7 +138,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
                 units.scope().flatMap(ThreadScope::announced).orElse(null);
         Destination destination = decide(Hook.MANAGER, definition);
         if (destination == Destination.BEGIN_INDEPENDENT) {
-            independent.put(transaction, beginIndependentWork());
+            independentScopes.put(transaction, beginIndependentWork());
         }
         execute(destination, announced, definition);
         try {
@@ -143,14 +147,14 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
             }
             doBegin.run();
         } catch (Throwable failure) {
-            endIndependence(transaction);
+            endIndependence(transaction); // Spring does not clean up after a transaction that has failed to begin.
             throw failure;
         }
     }
 
     private void beginNotSupported(DefaultTransactionStatus status, TransactionDefinition definition) {
         Predicate<Fact> facts = new ThreadFacts(units, manager, definition)
-                .or(fact -> fact == Fact.END_IS_OBSERVABLE && status.isNewSynchronization());
+                .with(Fact.END_IS_OBSERVABLE, status::isNewSynchronization);
         Destination destination = Destination.of(Hook.MANAGER, units.position(), definition, facts);
         log.decided(destination, definition);
         if (destination == Destination.REJECT_UNOBSERVABLE_END) {
@@ -184,8 +188,9 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
 
     /** Rejects an independent transaction that would also commit the entities of Open Session in View. */
     private void rejectSharedChanges() {
-        if (units.position() == WorkPosition.INDEPENDENT
-                && units.innermost().isEmpty()
+        boolean isIndependentWithoutUnit = units.position() == WorkPosition.INDEPENDENT
+                && units.innermost().isEmpty();
+        if (isIndependentWithoutUnit
                 && requestResources()
                         .filter(RequestResources::hasUnflushedEntities)
                         .isPresent()) {
@@ -207,7 +212,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     private void endIndependence(Object transaction) {
-        Scope scope = independent.isEmpty() ? null : independent.remove(transaction);
+        Scope scope = independentScopes.isEmpty() ? null : independentScopes.remove(transaction);
         if (scope != null) {
             scope.close();
         }

@@ -6,6 +6,7 @@ import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.Destination.Fact;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -47,6 +48,11 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
             case IN_BEAN_CREATION -> KnownCaller.BEAN_CREATION.isOnStack();
             case MAY_RUN_LOCALLY, END_IS_OBSERVABLE -> false; // The hook that knows such a fact adds it.
         };
+    }
+
+    /** Adds a fact that only the calling hook knows. Like the others, it is evaluated only when it is tested. */
+    Predicate<Fact> with(Fact added, BooleanSupplier holds) {
+        return fact -> fact == added ? holds.getAsBoolean() : test(fact);
     }
 
     private Optional<XaParticipant> participant() {

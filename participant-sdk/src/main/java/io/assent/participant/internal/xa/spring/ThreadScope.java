@@ -54,7 +54,11 @@ final class ThreadScope {
     private final Deque<LocalTransaction> transactions = new ArrayDeque<>(2);
 
     private Isolation isolation = Isolation.DEFAULT;
+
+    /** The latest transaction that Spring has announced to its listeners, just before it calls {@code doBegin}. */
     private @Nullable TransactionExecution announced;
+
+    /** Null except in the scope of the outermost method. {@link InitiatorSessionInterceptor} restores one of them. */
     private @Nullable Map<Object, Object> resourcesAtEntry;
 
     /** Whether the thread has begun a read. The rows that it has read can outlast the read and the branch. */
@@ -75,7 +79,8 @@ final class ThreadScope {
         ThreadScope scope =
                 new ThreadScope(context, EntryPoint.METHOD, outer == null ? () -> false : outer.responseCommitted);
         scope.hasRead = outer != null && outer.hasRead;
-        if (outer == null || outer.entry == EntryPoint.REQUEST) {
+        boolean isOutermostMethod = outer == null || outer.entry == EntryPoint.REQUEST;
+        if (isOutermostMethod) {
             scope.resourcesAtEntry = Map.copyOf(TransactionSynchronizationManager.getResourceMap());
         }
         return scope;
@@ -158,6 +163,7 @@ final class ThreadScope {
     void addUnit(UnitOfWork unit) {
         units.push(unit);
         if (units.size() > 1) {
+            // None of these units can be retried now, because its savepoint does not cover the other databases.
             units.forEach(each -> each.attempt().recordOverlap());
         }
     }

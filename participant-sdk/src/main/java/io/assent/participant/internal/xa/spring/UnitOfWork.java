@@ -225,6 +225,11 @@ final class UnitOfWork implements LiveBranch.Unit {
         return boundResource == null ? access.isUsedByCurrentTransaction() : boundResource == resources.bound();
     }
 
+    /** Makes a {@code LazyConnectionDataSourceProxy} fetch the connection of the unit's Spring transaction now. */
+    void fetchConnection() {
+        boolean unused = access.isUsedByCurrentTransaction(); // Unwraps the connection, which a proxy must then fetch.
+    }
+
     /** Rejects a resource that would commit with the unit's Spring transaction, but outside the branch. */
     void rejectForeignResources() {
         ForeignResources.reject(manager, enclosingResources);
@@ -293,7 +298,10 @@ final class UnitOfWork implements LiveBranch.Unit {
         return state == State.LOCALLY_COMMITTED || state == State.ROLLED_BACK || state == State.UNDONE;
     }
 
-    /** Undoes the work of a method that has failed, and returns whether the branch can take its retry. */
+    /**
+     * Undoes the work of a method that has failed, and returns whether the branch can take its retry. If a call to
+     * another service prevents that, the recorded failure is extended to say so.
+     */
     boolean undoForRetry() {
         if (!isLocallyCommitted() && attempt.undoForRetry()) {
             state = State.UNDONE;
@@ -348,7 +356,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     void prepareCallbacks(Optional<Supplier<Executor>> carrier) {
         callbacks.carryThreadValues(carrier, access.hasSelectedData());
         if (!context.isInitiated()) {
-            callbacks.requireAnyThread();
+            callbacks.requireAnyThread(); // In a called service, they run after the response, on another thread.
         } else if (!callbacks.isEmpty()) {
             enterIfNeeded();
         }
@@ -363,7 +371,7 @@ final class UnitOfWork implements LiveBranch.Unit {
      */
     boolean end(BooleanSupplier inLaterUnit) {
         attempt.stopWatching();
-        ContextState.of(context).incoming().optionalWork().ifPresent(call -> endInOptionalCall(call, inLaterUnit));
+        ContextState.of(context).incoming().optionalWork().ifPresent(call -> undoNowOrOnError(call, inLaterUnit));
         access.end();
         boolean canCommit = entered == null ? endWithoutBranch() : leave(entered.branch(), entered.resource());
         if (!canCommit) {
@@ -421,23 +429,28 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /**
-     * Ends a unit of a request whose caller can commit without it. If the unit or the request has failed, the unit is
-     * undone now. Otherwise the request can undo it later, before an error response.
+     * Ensures that an optional call, which its caller can commit without, leaves no work behind if it fails. A failed
+     * unit is undone now. A successful one is undone before an error response, or now if that is already prepared.
      */
-    private void endInOptionalCall(OptionalWork call, BooleanSupplier inLaterUnit) {
-        if (state == State.UNDONE) {
+    private void undoNowOrOnError(OptionalWork call, BooleanSupplier inLaterUnit) {
+        // A method that has returned despite a violation is not undone. It aborts the transaction, as in any call.
+        if (state == State.UNDONE || (isLocallyCommitted() && access.violation() != null)) {
             return;
         }
-        if (isLocallyCommitted() && access.violation() != null) {
-            return; // A method that has returned despite a violation aborts the transaction, as in any call.
+        boolean unitHasFailed = !isLocallyCommitted() || !hasSurvivedErrors();
+        if (unitHasFailed) {
+            undoNow(call);
+            return;
         }
-        if (isLocallyCommitted() && hasSurvivedErrors()) {
-            boolean callMaySucceed = attempt.registerWithCall(call, enterBranchIfNeeded(), callbacks, inLaterUnit);
-            if (callMaySucceed) {
-                return;
-            }
+        boolean registered = attempt.tryRegisterUndo(call, enterBranchIfNeeded(), callbacks, inLaterUnit);
+        if (!registered) {
             failure = "the optional call has responded with an error";
+            undoNow(call);
         }
+    }
+
+    /** Undoes the unit of an optional call. If that is impossible, {@link #end} rolls back the whole branch. */
+    private void undoNow(OptionalWork call) {
         boolean undone = attempt.undoInOptionalCall(call, member, failureReason());
         state = undone ? State.UNDONE : State.ROLLED_BACK;
     }

@@ -167,6 +167,7 @@ public final class UnitOfWorkTracker {
         return enter(ThreadScope.ofMethod(context, scopeOf(context).orElse(null)));
     }
 
+    /** Binds the scope to this thread until the result is closed. Inside a unit, the thread keeps its current scope. */
     private Scope enter(ThreadScope scope) {
         ThreadScope before = THREAD_SCOPE.get();
         if (before != null && !before.units().isEmpty()) {
@@ -210,10 +211,11 @@ public final class UnitOfWorkTracker {
             PlatformTransactionManager manager,
             boolean readOnly,
             Isolation isolation) {
+        prepareForUnit(participant, context, manager);
         UnitOfWork unit = newUnit(participant, context, manager);
         unit.enter(readOnly, isolation);
         if (ContextState.of(context).incoming().optionalWork().isPresent()) {
-            unit.attempt().begin();
+            unit.attempt().setSavepoint(); // An optional call undoes its units if it fails.
         }
         requireScope(context).addUnit(unit);
         return unit;
@@ -221,6 +223,7 @@ public final class UnitOfWorkTracker {
 
     /** Begins a writing unit with the default isolation level, which enters the branch on first use. */
     UnitOfWork beginLazily(XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
+        prepareForUnit(participant, context, manager);
         UnitOfWork unit = newUnit(participant, context, manager);
         // Begins the transaction now. At the first statement, a data access library would wrap a failure to do so.
         TransactionId unused = context.id();
@@ -228,7 +231,8 @@ public final class UnitOfWorkTracker {
         return unit;
     }
 
-    private UnitOfWork newUnit(
+    /** Checks that a unit of the participant can begin on this thread, and deals with what earlier work has left. */
+    private void prepareForUnit(
             XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
         if (entryInto(context) == EntryPoint.NONE || unitOf(participant).isPresent()) {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
@@ -238,7 +242,13 @@ public final class UnitOfWorkTracker {
             // The request's persistence context must change to the branch's connection.
             participant.requestResources(manager).releaseConnection();
         }
+        // A retry has already removed its failed attempt. If one remains, the branch would commit without its work.
         participant.retries().abortIfPending(participant.memberIn(context));
+    }
+
+    private UnitOfWork newUnit(
+            XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
+        // Only the transaction of another participant can enclose a unit.
         List<Object> enclosing =
                 participants().all().size() > 1 ? participants().resourcesInTransactions() : List.of();
         return new UnitOfWork(
@@ -256,7 +266,8 @@ public final class UnitOfWorkTracker {
      */
     boolean end(UnitOfWork unit) {
         requireScope(unit.context()).removeUnit(unit);
-        boolean canCommit = unit.end(() -> unitOf(unit.owner()).isPresent());
+        BooleanSupplier inLaterUnit = () -> unitOf(unit.owner()).isPresent();
+        boolean canCommit = unit.end(inLaterUnit);
         // If the unit's work is in the branch, that has taken the callbacks. Any that remain must see a rollback now.
         UnitCallbacks rolledBack = unit.drainCallbacks();
         if (!rolledBack.isEmpty()) {

@@ -159,24 +159,38 @@ public final class XaParticipant {
         if (branches.find(transaction).isEmpty()) {
             checkCanOpenBranch(context);
         }
-        boolean firstUnit = earlier == null;
-        boolean countsAsCall = context.isInitiated() || firstUnit;
-        LiveBranch.WorkRequest request = new LiveBranch.WorkRequest(
+        LiveBranch branch = beginIn(transaction, workRequest(member, earlier, readOnly, isolation), unit, member);
+        member.recordUnit(branch);
+        boolean isFirstUnit = earlier == null;
+        if (isFirstUnit && member.isAskedForEarlyVote()) {
+            ContextState.of(context).beforeAnswer(() -> voteEarly(member));
+        }
+    }
+
+    /**
+     * Describes a unit to its branch.
+     *
+     * @param earlier the member that an earlier unit of the same request or initiator has recorded, or null
+     */
+    private static LiveBranch.WorkRequest workRequest(
+            OwnMember member, @Nullable BranchMember earlier, boolean readOnly, Isolation isolation) {
+        TransactionContext context = member.context();
+        // As in OwnMember.recordUnit, a request counts as one call, and so does each unit of an initiator.
+        boolean countsAsCall = context.isInitiated() || earlier == null;
+        boolean writing = !readOnly;
+        return new LiveBranch.WorkRequest(
                 expectedToken(member, earlier),
                 countsAsCall,
-                !readOnly,
+                writing,
                 context.isInitiated(),
                 isolation,
                 context.deadline());
-        LiveBranch branch = beginIn(transaction, request, unit, member);
-        member.recordUnit(branch);
-        if (firstUnit && member.isAskedForEarlyVote()) {
-            ContextState.of(context).beforeAnswer(() -> {
-                // A failed attempt without a retry must abort first, or the branch would vote YES without its work.
-                retries.abortIfPending(member);
-                member.prepareBeforeResponse();
-            });
-        }
+    }
+
+    private void voteEarly(OwnMember member) {
+        // A failed attempt without a retry must abort first, or the branch would vote YES without its work.
+        retries.abortIfPending(member);
+        member.prepareBeforeResponse();
     }
 
     /**
@@ -197,9 +211,11 @@ public final class XaParticipant {
             if (e.type() == ProblemType.NOT_READY) {
                 member.recordRejection();
             }
+            if (e.type() != ProblemType.BRANCH_LOST) {
+                throw e;
+            }
             // If this instance knows why the branch is gone, that reason is more useful than "lost".
             throw member.abortReason()
-                    .filter(reason -> e.type() == ProblemType.BRANCH_LOST)
                     .map(reason -> Rejections.rolledBack(transaction, reason))
                     .orElse(e);
         }
@@ -207,21 +223,21 @@ public final class XaParticipant {
 
     private void checkCanWork(OwnMember member, @Nullable BranchMember earlier, TransactionId transaction) {
         if (earlier != null && earlier.member().vote() == Vote.NO) {
-            throw Rejections.transactionOver(
-                    transaction,
-                    "The branch was rolled back earlier in this call"
-                            + member.abortReason()
-                                    .map(message -> " (" + message + ")")
-                                    .orElse("")
-                            + (member.context().isInitiated()
-                                    ? ". To continue after a failed NESTED transaction, add @Transactional to"
-                                            + " the initiating method"
-                                    : ". A @Branch method can be retried only by a retry annotation, and not after"
-                                            + " the database has rolled back the whole branch, as for a deadlock"));
+            throw rolledBackEarlier(transaction, member);
         }
         if (member.isCallerWaitingInBranch()) {
             throw Rejections.waitsForItself(transaction, id());
         }
+    }
+
+    private static BranchRefusedException rolledBackEarlier(TransactionId transaction, OwnMember member) {
+        String reason = member.abortReason().map(message -> " (" + message + ")").orElse("");
+        String remedy = member.context().isInitiated()
+                ? "To continue after a failed NESTED transaction, add @Transactional to the initiating method"
+                : "A @Branch method can be retried only by a retry annotation, and not after"
+                        + " the database has rolled back the whole branch, as for a deadlock";
+        return Rejections.transactionOver(
+                transaction, "The branch was rolled back earlier in this call" + reason + ". " + remedy);
     }
 
     private void checkCanOpenBranch(TransactionContext context) {
