@@ -33,6 +33,15 @@ abstract class BranchConnection extends InterceptedConnection {
     private static final ForwardingSubclass<BranchConnection> SUBCLASS = ForwardingSubclass.toHandler(
             BranchConnection.class, (self, method, args) -> ((BranchConnection) self).session.forward(method, args));
 
+    /** What is known about a handle's changes to data. */
+    private enum Changes {
+        NONE,
+        /** A query has called a function, or the application has obtained the driver's connection. */
+        POSSIBLE,
+        /** The text of a statement has shown a change. */
+        CERTAIN
+    }
+
     private final BranchSession session;
     private final StatementDeadline deadline = new StatementDeadline();
 
@@ -50,11 +59,8 @@ abstract class BranchConnection extends InterceptedConnection {
     /** Whether the application has closed this handle. */
     private boolean released;
 
-    /** Whether this handle has changed data since its last {@code commit}. */
-    private boolean changed;
-
-    /** Like {@link #changed}, but also set if a query has called a function or the driver's connection was exposed. */
-    private boolean mayHaveChanged;
+    /** The changes through this handle since its last {@code commit}. */
+    private Changes changes = Changes.NONE;
 
     BranchConnection(BranchSession session, boolean imitatesAutoCommit) {
         this.session = session;
@@ -65,6 +71,7 @@ abstract class BranchConnection extends InterceptedConnection {
 
     /** Returns a new handle on the session's connection. */
     static BranchConnection open(BranchSession session) {
+        // The first handle of a unit belongs to the transaction manager.
         boolean openedByJdbi = session.firstHandle() != null && KnownCaller.JDBI.isOnStack();
         return SUBCLASS.newInstance(session, openedByJdbi);
     }
@@ -81,20 +88,45 @@ abstract class BranchConnection extends InterceptedConnection {
         Object result = call.addsToBatch()
                 ? call.proceed()
                 : deadline.execute(call.statement(), () -> session.execute(call, sql));
-        changed = changed || sql.effect() == SqlEffect.CHANGES;
-        mayHaveChanged = mayHaveChanged || changed || sql.callsFunctions();
+        if (sql.effect() == SqlEffect.CHANGES) {
+            changes = Changes.CERTAIN;
+        } else if (sql.callsFunctions()) {
+            recordPossibleChange();
+        }
         return result;
     }
 
+    private void recordPossibleChange() {
+        if (changes == Changes.NONE) {
+            changes = Changes.POSSIBLE;
+        }
+    }
+
+    /** Commits nothing, whoever calls it. The changes stay in the branch. */
     @Override
     public void commit() throws SQLException {
-        boolean calledByManager = session.isCommitting() && !openedDuringCommit;
-        if (calledByManager) {
-            session.managerCommits();
-            if (mayHaveChanged) {
-                session.beforeCommit();
+        if (isCommitOfManager()) {
+            session.runCommitAction();
+            if (changes != Changes.NONE) {
+                session.runDeferredTriggers();
             }
-        } else if (changed && !imitatesAutoCommit) {
+        } else {
+            checkCommitOfApplication();
+        }
+        changes = Changes.NONE;
+    }
+
+    /**
+     * Returns whether a {@code commit} now comes from the transaction manager. The application's code also runs during
+     * the manager's commit, and is recognized by a handle that is younger than that commit.
+     */
+    private boolean isCommitOfManager() {
+        return session.isCommitting() && !openedDuringCommit;
+    }
+
+    /** Aborts the transaction if the application commits a change. Only Jdbi may do that. */
+    private void checkCommitOfApplication() {
+        if (changes == Changes.CERTAIN && !imitatesAutoCommit) {
             String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
                     + " before the distributed transaction does. Remove the call, or use"
                     + " @Transactional(propagation = NOT_SUPPORTED) for independent work. If a library makes the call,"
@@ -102,13 +134,12 @@ abstract class BranchConnection extends InterceptedConnection {
             session.failure.recordViolation(problem);
             throw new WorkOutsideBranchException("The transaction aborts, because " + problem + ".");
         }
-        changed = false;
-        mayHaveChanged = false;
     }
 
+    /** Undoes nothing, but forbids the commit of the work if there may be a change. An earlier reason is kept. */
     @Override
     public void rollback() {
-        if (mayHaveChanged && session.failure.violation() == null) {
+        if (changes != Changes.NONE && session.failure.violation() == null) {
             session.failure.recordViolation(
                     "the application called rollback() on the branch's connection. Use a savepoint to undo"
                             + " part of the work, or @Transactional(propagation = REQUIRES_NEW) for independent work");
@@ -199,7 +230,7 @@ abstract class BranchConnection extends InterceptedConnection {
         if (type == StatementDeadline.class) {
             return type.cast(deadline);
         }
-        mayHaveChanged = true;
+        recordPossibleChange();
         return session.exposeDriver(type);
     }
 

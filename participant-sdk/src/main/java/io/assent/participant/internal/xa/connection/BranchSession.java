@@ -22,7 +22,6 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -95,8 +94,8 @@ public abstract class BranchSession {
         return false;
     }
 
-    /** Called when the transaction manager commits its connection, after its last flush. */
-    void managerCommits() {}
+    /** Runs the action that a unit has registered for the transaction manager's commit, after the last flush. */
+    void runCommitAction() {}
 
     /** Called when the application has set a savepoint. */
     void savepointSet(Savepoint savepoint) {}
@@ -147,6 +146,7 @@ public abstract class BranchSession {
         return known;
     }
 
+    /** Returns the record of the session's settings. The first call marks the session as {@linkplain #isUsed used}. */
     TenantSelection tenant() {
         if (tenant == null) {
             tenant = new TenantSelection(traits.sessionSettings().apply(connection()), failure);
@@ -212,8 +212,8 @@ public abstract class BranchSession {
         });
     }
 
-    /** Does what the database would do at the commit of a local transaction that has changed data. */
-    void beforeCommit() throws SQLException {
+    /** Runs deferred triggers now if they would otherwise miss the session's settings, which {@link #end} restores. */
+    void runDeferredTriggers() throws SQLException {
         run(() -> tenant().settings().beforeCommit());
     }
 
@@ -236,10 +236,11 @@ public abstract class BranchSession {
         }
     }
 
-    /** Executes a statement. */
+    /** Executes a statement, after the postponed insert of the branch's row if that must come first. */
     @Nullable
     Object execute(Call call, SqlText sql) throws Throwable {
-        // Set before the check in whileUsable: either cancel() sees the statement, or the check sees the flag.
+        // Set before whileUsable checks for a cancellation, so that a concurrent cancel() is not lost: either it finds
+        // this statement, or that check fails.
         running = call.statement();
         try {
             return whileUsable(() -> {
@@ -258,9 +259,10 @@ public abstract class BranchSession {
     private @Nullable Object executeUnderPermit(Call call) throws Throwable {
         BranchPermit current = xaSession().permit();
         permit = current;
-        current.begin(endWait());
+        beginActivity(current);
         try {
-            failure.checkUsable(xaSession); // Either timeOut() sees the statement, or this sees the timeout.
+            // Checked again, because a concurrent cancelAtDeadline() finds only an activity that has already begun.
+            failure.checkUsable(xaSession);
             return call.proceed();
         } catch (SQLException e) {
             xaSession().recordFailure(e);
@@ -298,28 +300,33 @@ public abstract class BranchSession {
         }
     }
 
-    /** Returns the action with which another thread ends this thread's wait, for a deadlock or the deadline. */
-    Consumer<AbortReason> endWait() {
+    /** Begins an activity of this thread, which another thread can cancel through the permit until it ends. */
+    BranchPermit.Activity beginActivity(BranchPermit branchPermit) {
         Thread waiting = Thread.currentThread();
-        return reason -> {
-            if (reason.code() == AbortReason.Code.DEADLOCK) {
-                failure.recordDeadlock(reason);
-            }
-            cancel();
-            try {
-                xaSession().engine().lockWaits().wake(xaSession().connection(), waiting);
-            } catch (SQLException | RuntimeException e) {
-                LOG.debug("Failed to end a lock wait", e);
-            }
-        };
+        return branchPermit.begin(reason -> endWaitOf(waiting, reason));
+    }
+
+    /** Ends the wait of the session's thread, for a deadlock or the deadline. Runs on the thread that cancels. */
+    private void endWaitOf(Thread waiting, AbortReason reason) {
+        if (reason.code() == AbortReason.Code.DEADLOCK) {
+            failure.recordDeadlock(reason);
+        }
+        cancel();
+        try {
+            xaSession().engine().lockWaits().wake(xaSession().connection(), waiting);
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Failed to end a lock wait", e);
+        }
     }
 
     /** Cancels the running statement and rejects further ones. Any thread may call this method. */
     public void cancel() {
         failure.recordCancellation();
         try {
-            // canCancel() may open a connection, so the statement is read again afterwards.
-            Statement current = running != null && xaSession().canCancel() ? running : null;
+            if (running == null || !xaSession().canCancel()) {
+                return;
+            }
+            Statement current = running; // It may have ended while canCancel() opened a connection.
             if (current != null) {
                 current.cancel();
             }
@@ -334,7 +341,7 @@ public abstract class BranchSession {
      *
      * @return whether a statement was running. It misses the cancellation if it has not reached the database yet
      */
-    boolean timeOut() {
+    boolean cancelAtDeadline() {
         failure.recordTimeout();
         BranchPermit current = permit;
         if (current == null) {

@@ -14,6 +14,7 @@ import io.assent.participant.internal.xa.spring.WorkPosition;
 import io.assent.participant.internal.xa.store.ReplicaDetector;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
@@ -45,6 +46,15 @@ final class DynamicRouter {
     /** The router's key for its primary pool. */
     private static final String PRIMARY = "";
 
+    /** Where an entry leads, compared with the participant's database. */
+    private enum Destination {
+        PRIMARY_POOL,
+        /** A data source in front of the primary pool, which may select a tenant on each connection. */
+        WRAPPER_OF_PRIMARY,
+        REPLICA,
+        OTHER_DATABASE
+    }
+
     private final DynamicRoutingDataSource router;
     private final UnitOfWorkTracker units;
 
@@ -59,12 +69,12 @@ final class DynamicRouter {
     /** Intercepts the router's current pools, and adds the guards to the proxy that is being built for it. */
     static void install(DataSource target, ProxyFactory proxy, UnitOfWorkTracker units, ReplicaDetector replicas) {
         DynamicRoutingDataSource router = (DynamicRoutingDataSource) target;
-        router.getDataSources()
-                .replaceAll((name, entry) ->
-                        intercept(entry, pool -> DataSourceProxies.watch(pool, name, units, replicas)));
-        // A group has its own references to its members.
+        Map<String, DataSource> entries = router.getDataSources();
+        entries.replaceAll(
+                (name, entry) -> intercept(entry, pool -> DataSourceProxies.watch(pool, name, units, replicas)));
+        // A group has its own references to its members, which are replaced with the intercepted entries.
         for (GroupDataSource group : router.getGroupDataSources().values()) {
-            group.getDataSourceMap().replaceAll(router.getDataSources()::getOrDefault);
+            group.getDataSourceMap().replaceAll(entries::getOrDefault);
         }
         DynamicRouter guards = new DynamicRouter(router, units);
         proxy.addAdvice((MethodInterceptor)
@@ -76,7 +86,8 @@ final class DynamicRouter {
         if (!(entry instanceof ItemDataSource item)) {
             return watch.apply(entry);
         }
-        if (Boolean.TRUE.equals(item.getP6spy()) && !Boolean.TRUE.equals(item.getSeata())) {
+        boolean p6spyIsOutermost = Boolean.TRUE.equals(item.getP6spy()) && !Boolean.TRUE.equals(item.getSeata());
+        if (p6spyIsOutermost) {
             // P6Spy stays in front, so that it logs the statements of branches. It has no setter for its target.
             new DirectFieldAccessor(item.getDataSource())
                     .setPropertyValue("realDataSource", watch.apply(item.getRealDataSource()));
@@ -95,7 +106,8 @@ final class DynamicRouter {
         // The name of the primary has no public getter.
         String name = String.valueOf(new DirectFieldAccessor(router).getPropertyValue("primary"));
         GroupDataSource group = router.getGroupDataSources().get(name);
-        if (group != null && group.size() > 1 && !router.getDataSources().containsKey(name)) {
+        boolean namesAnEntry = router.getDataSources().containsKey(name);
+        if (!namesAnEntry && group != null && group.size() > 1) {
             throw new StartupRefusedException(
                     "The primary data source \"" + name + "\" is a group, but a participant has exactly one database.",
                     "Set spring.datasource.dynamic.primary to one of "
@@ -114,20 +126,34 @@ final class DynamicRouter {
             throw dsTransactionalError(); // The router would keep the connection, and hide its commit and its close.
         }
         DataSource entry = router.getDataSource(currentKey());
-        DataSource selected = poolOf(entry);
-        if (RoutedPools.hasSamePool(selected, primaryPool())) {
-            // A wrapper of the primary must run, because it may select a tenant on the branch's connection.
-            boolean wrapsPrimary = !RoutedPools.isSame(selected, primaryPool());
-            return wrapsPrimary ? openSelected(call) : openPrimary(call);
+        return switch (destinationOf(entry, participant)) {
+            case PRIMARY_POOL, REPLICA -> openPrimary(call);
+            // The wrapper must run to select its tenant. It obtains the branch's connection from the primary pool.
+            case WRAPPER_OF_PRIMARY -> openSelected(call);
+            case OTHER_DATABASE -> {
+                checkOtherDatabase(entry, participant);
+                yield openSelected(call);
+            }
+        };
+    }
+
+    private Destination destinationOf(DataSource entry, WatchedDataSource participant) throws SQLException {
+        DataSource pool = poolOf(entry);
+        if (RoutedPools.hasSamePool(pool, primaryPool())) {
+            return RoutedPools.isSame(pool, primaryPool()) ? Destination.PRIMARY_POOL : Destination.WRAPPER_OF_PRIMARY;
         }
-        if (participant.hasReplica(selected)) {
-            return openPrimary(call);
-        }
-        // An entry that the library has not created may be the bean of another participant, which decides for itself.
-        if (entry instanceof ItemDataSource && units.position() == WorkPosition.IN_UNIT) {
+        return participant.hasReplica(pool) ? Destination.REPLICA : Destination.OTHER_DATABASE;
+    }
+
+    /**
+     * Rejects another database inside a unit of work, because the branch would not include that work. An entry that the
+     * library has not created passes, because it may be the bean of another participant, which decides for itself.
+     */
+    private void checkOtherDatabase(DataSource entry, WatchedDataSource participant) {
+        boolean createdByLibrary = entry instanceof ItemDataSource;
+        if (createdByLibrary && units.position() == WorkPosition.IN_UNIT) {
             throw otherDatabaseError(currentKey(), participant);
         }
-        return openSelected(call);
     }
 
     private Connection openPrimary(MethodInvocation call) throws SQLException {
@@ -139,6 +165,7 @@ final class DynamicRouter {
         }
     }
 
+    /** Lets the router open a connection by the thread's key, and has each of its statements checked. */
     private Connection openSelected(MethodInvocation call) throws SQLException {
         String key = currentKey();
         Connection connection = DataSourceProxies.proceed(call);
@@ -161,18 +188,27 @@ final class DynamicRouter {
             throw dsTransactionalError();
         }
         String key = currentKey();
-        if (key.equals(openedWith) || keepsItsDatabaseAnyway(connection, key)) {
-            return;
+        boolean keyHasChanged = !key.equals(openedWith);
+        if (keyHasChanged && !keepsItsDatabaseAnyway(connection, key)) {
+            checkIgnoredKey(key, openedWith, participant, connection, sql);
         }
+    }
+
+    /**
+     * Checks a statement whose key is ignored, because its transaction already has a connection. The statement may run
+     * there if both keys select the same pool, or if the participant's database can stand in for the selected one.
+     */
+    private void checkIgnoredKey(
+            String key, String openedWith, WatchedDataSource participant, Connection connection, String sql)
+            throws SQLException {
         DataSource selected = poolOf(router.getDataSource(key));
         DataSource actual = poolOf(router.getDataSource(openedWith));
         if (RoutedPools.isSame(selected, actual)) {
             return;
         }
-        if (!RoutedPools.hasSamePool(actual, primaryPool())) {
-            throw new WorkOutsideBranchException("The transaction runs on the data source \"" + openedWith
-                    + "\", and cannot switch to another. Remove @DS(\"" + openedWith
-                    + "\") from the method that begins it.");
+        boolean runsOnPrimary = RoutedPools.hasSamePool(actual, primaryPool());
+        if (!runsOnPrimary) {
+            throw cannotSwitchError(openedWith);
         }
         if (!participant.canReplace(selected, actual, connection, sql)) {
             throw otherDatabaseError(key, participant);
@@ -182,12 +218,13 @@ final class DynamicRouter {
     /** Returns whether a write made now would have to be part of the Spring transaction of a branch or a saga step. */
     private static boolean writesNeedSpringTransaction(Connection connection, WatchedDataSource participant) {
         if (RoutedConnection.isEnclosed(connection)) {
-            return true;
+            return true; // One of the SDK's annotations has begun that transaction.
         }
         if (TransactionContext.current() == null) {
-            return WriteConfinement.awaitsFirstWrite(); // A step is beginning.
+            return WriteConfinement.awaitsFirstWrite(); // True while a saga step is about to insert its record.
         }
-        return !participant.outsideRules().mayChange();
+        boolean writeIsIndependent = participant.outsideRules().mayChange();
+        return !writeIsIndependent;
     }
 
     /**
@@ -219,6 +256,12 @@ final class DynamicRouter {
         return new WorkOutsideBranchException("A @DSTransactional method cannot take part in a distributed transaction"
                 + " or a saga step, because it commits and rolls back without Spring's transaction manager. Replace"
                 + " the annotation with @Transactional(rollbackFor = Exception.class).");
+    }
+
+    private static WorkOutsideBranchException cannotSwitchError(String openedWith) {
+        return new WorkOutsideBranchException("The transaction runs on the data source \"" + openedWith
+                + "\", and cannot switch to another. Remove @DS(\"" + openedWith
+                + "\") from the method that begins it.");
     }
 
     private static WorkOutsideBranchException otherDatabaseError(String key, WatchedDataSource participant) {

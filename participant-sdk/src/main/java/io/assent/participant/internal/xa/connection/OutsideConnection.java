@@ -59,7 +59,7 @@ abstract class OutsideConnection extends InterceptedConnection {
     /** Whether the application has the driver's connection, whose own API bypasses the check of statements. */
     private boolean driverExposed;
 
-    /** Whether {@link #restrictTransaction} has made its choice for the connection's current transaction. */
+    /** Whether {@link #decideRestriction} has made its choice for the connection's current transaction. */
     private boolean restrictionDecided;
 
     OutsideConnection(Connection target, WatchedDataSource dataSource, boolean openedBeforeBranch) {
@@ -68,7 +68,7 @@ abstract class OutsideConnection extends InterceptedConnection {
         this.rules = dataSource.outsideRules();
         this.readOnlySession = new ReadOnlySession(target);
         this.openedBeforeBranch = openedBeforeBranch;
-        isolation.begin(this::restartAt, false);
+        isolation.begin(this::restartAt, /* declared= */ false);
     }
 
     /** Wraps a connection of the given data source. */
@@ -86,6 +86,7 @@ abstract class OutsideConnection extends InterceptedConnection {
     @Override
     protected @Nullable Object onStatement(Call call) throws Throwable {
         markUsedInTransaction();
+        // Only for warnings about writes that would survive a caller's failure.
         WriteWatch.outsideBranch(() -> call.text().effect() == SqlEffect.CHANGES
                 && !KnownCaller.BEAN_CREATION.isOnStack()
                 && !KnownCaller.ISOLATED_WORK.isOnStack());
@@ -94,8 +95,9 @@ abstract class OutsideConnection extends InterceptedConnection {
 
     /** Runs a statement of a thread without a distributed transaction, which may be that of a saga step. */
     private @Nullable Object executeLocally(Call call) throws Throwable {
+        // A saga step must write on the connection that has inserted its record.
         WriteConfinement.check(target, call.sql(), dataSource.name(), rules::mayChange);
-        restrictTransaction(); // Restricts nothing here, but settles that the open transaction may write.
+        decideRestriction(); // The open transaction stays writable, even if the thread later enters a distributed one.
         readOnlySession.set(false); // An earlier statement in a distributed transaction may have switched it.
         return deadline.execute(call.statement(), call::proceed);
     }
@@ -105,7 +107,7 @@ abstract class OutsideConnection extends InterceptedConnection {
         SqlText text = call.text();
         SqlEffect effect = text.effect();
         if (effect == SqlEffect.CHANGES || call.isUpdatable()) {
-            rules.rejectChange(sql);
+            rules.rejectChangeUnlessIndependent(sql);
         }
         if (effect == SqlEffect.READS) {
             if (openedBeforeBranch) {
@@ -114,7 +116,7 @@ abstract class OutsideConnection extends InterceptedConnection {
             rules.warnIfChangesAreMissed();
         }
         if (effect != SqlEffect.TOUCHES_NO_ROW) {
-            restrictTransaction();
+            decideRestriction();
         }
         // In auto-commit mode there is no transaction to restrict, so the whole session becomes read-only if needed.
         boolean mayWriteUnseen = driverExposed || (effect == SqlEffect.READS && text.callsFunctions());
@@ -123,28 +125,31 @@ abstract class OutsideConnection extends InterceptedConnection {
             return call.proceed();
         } catch (SQLException e) {
             if (readOnlySession.isReadOnlyViolation(e)) {
-                rules.rejectChange(sql);
+                // The database has found a write that the text did not show. It gets the same error as a visible one.
+                rules.rejectChangeUnlessIndependent(sql);
             }
             throw e;
         }
     }
 
     /**
-     * Makes a read-write Spring transaction read-only in the database if it must not write, so that no function can
-     * write in it. The choice is made once, at its first access to data.
+     * Decides once for each transaction, at its first access to data, whether it may write. A Spring transaction that
+     * must not write becomes read-only in the database, so that no function can write in it.
      */
-    private void restrictTransaction() throws SQLException {
+    private void decideRestriction() throws SQLException {
         if (restrictionDecided || target.getAutoCommit()) {
             return;
         }
-        if (TransactionContext.current() == null || rules.mayChange()) {
-            restrictionDecided = true;
-        } else if (TransactionSynchronizationManager.isActualTransactionActive()) {
+        boolean mayWrite = TransactionContext.current() == null || rules.mayChange();
+        if (!mayWrite) {
+            if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+                return; // Only a Spring transaction is restricted, so the next access decides again.
+            }
             if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
                 readOnlySession.restrictTransaction();
             }
-            restrictionDecided = true;
         }
+        restrictionDecided = true;
     }
 
     @Override
@@ -153,7 +158,7 @@ abstract class OutsideConnection extends InterceptedConnection {
                 && !target.isReadOnly()
                 && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
         if (mayHaveWrittenUnseen) {
-            rules.rejectChange("commit() of an unwrapped connection");
+            rules.rejectChangeUnlessIndependent("commit() of an unwrapped connection");
         }
         restrictionDecided = false;
         target.commit();
@@ -170,7 +175,7 @@ abstract class OutsideConnection extends InterceptedConnection {
     /** Restores the level after every transaction, because a persistence context can keep its connection for the next. */
     private void afterTransaction() {
         restoreIsolation();
-        isolation.begin(this::restartAt, false);
+        isolation.begin(this::restartAt, /* declared= */ false);
     }
 
     @Override
@@ -187,7 +192,7 @@ abstract class OutsideConnection extends InterceptedConnection {
 
     /** The restriction must precede the savepoint, because InnoDB begins the transaction again for it. */
     private void beforeSavepoint() throws SQLException {
-        restrictTransaction();
+        decideRestriction();
         markUsedInTransaction();
     }
 
@@ -258,6 +263,7 @@ abstract class OutsideConnection extends InterceptedConnection {
         }
     }
 
+    /** Rolls back any open transaction, so that the next one begins at this level. Saves the level to restore. */
     private void restartAt(int level) throws SQLException {
         if (!target.getAutoCommit()) {
             target.rollback();

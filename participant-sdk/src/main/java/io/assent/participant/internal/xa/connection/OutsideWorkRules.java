@@ -43,7 +43,7 @@ final class OutsideWorkRules {
     }
 
     /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
-    void rejectChange(String sql) {
+    void rejectChangeUnlessIndependent(String sql) {
         if (TransactionContext.current() != null && !mayChange()) {
             throw changeOutsideUnit(sql);
         }

@@ -50,7 +50,7 @@ final class ReadSession extends BranchSession {
     @Override
     @Nullable
     Object exclusively(ThrowingCall call) throws Throwable {
-        return read.run(call, this::timeOut);
+        return read.run(call, this::cancelAtDeadline);
     }
 
     @Override

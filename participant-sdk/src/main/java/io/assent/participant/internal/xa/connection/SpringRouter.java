@@ -51,46 +51,20 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         });
     }
 
-    /** Tracks the entry that the statements of one connection would use without the SDK. */
-    private static final class Selection {
-
-        private final SpringRouter guard;
-
-        /** Null if the application has selected none. */
-        private volatile @Nullable DataSource entry;
-
-        /** Whether the application's own transaction has had a statement, at which a lazy proxy fixes the entry. */
-        private volatile boolean fixed;
-
-        Selection(SpringRouter guard) {
-            this.guard = guard;
-        }
-
-        /** Selects the entry for the next statement by the thread's key, unless the transaction has fixed one. */
-        @Nullable
-        DataSource select(boolean begunByApplication) {
-            if (!fixed || !begunByApplication) {
-                entry = guard.selectedEntry();
-            }
-            return entry;
-        }
-
-        /**
-         * Records a statement that has passed the check.
-         *
-         * @param ofApplicationsTransaction whether it is the application's statement in a transaction of its own
-         */
-        void statementPassed(boolean ofApplicationsTransaction) {
-            fixed = ofApplicationsTransaction;
-        }
-    }
-
-    /** Compares the entry that has opened one connection with the {@link Selection} for each of its statements. */
+    /**
+     * Checks the statements of one connection. It compares the entry that has opened the connection with the one that
+     * a statement would use without the SDK, which depends on how the Spring transaction has begun:
+     *
+     * <ul>
+     *   <li>If the application has begun it and has taken the connection at once, the SDK has changed nothing.
+     *   <li>If the application has begun it behind a lazy proxy, the key of its first statement applies to all.
+     *   <li>Otherwise each statement would use the entry of the thread's current key.
+     * </ul>
+     */
     private static final class EntryCheck implements RoutedConnection.StatementCheck {
 
         private final SpringRouter guard;
         private final Connection connection;
-        private final Selection selection;
 
         /** Whether the connection was opened before its transaction became active, as without a lazy proxy. */
         private final boolean openedAtBegin;
@@ -101,10 +75,15 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
          */
         private volatile @Nullable DataSource opened;
 
+        /** The entry that the latest statement would have used without the SDK, or null if no key has selected one. */
+        private volatile @Nullable DataSource selected;
+
+        /** Whether the application's own transaction has had its first statement, which fixes {@link #selected}. */
+        private volatile boolean hadFirstStatement;
+
         EntryCheck(SpringRouter guard, Connection connection, boolean openedAtBegin) {
             this.guard = guard;
             this.connection = connection;
-            this.selection = new Selection(guard);
             this.openedAtBegin = openedAtBegin;
             this.opened = TransactionContext.current() == null ? null : guard.selectedOrDefaultEntry();
         }
@@ -117,12 +96,19 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
                 opened = guard.selectedOrDefaultEntry();
             }
             boolean begunByApplication = EnclosingTransaction.isBegunByApplication();
-            boolean sameConnectionWithoutSdk = openedAtBegin && begunByApplication;
-            WatchedDataSource actual = sameConnectionWithoutSdk ? null : guardedSource(connection);
-            if (actual != null) {
-                rejectOtherDatabase(selection.select(begunByApplication), actual, sql);
-                selection.statementPassed(begunByApplication && !stepIsBeginning);
+            if (begunByApplication && openedAtBegin) {
+                return; // Spring ignores later keys, as it would without the SDK.
             }
+            WatchedDataSource actual = guardedSource(connection);
+            if (actual == null) {
+                return;
+            }
+            boolean keepsFirstKey = begunByApplication && hadFirstStatement;
+            if (!keepsFirstKey) {
+                selected = guard.selectedEntry();
+            }
+            rejectOtherDatabase(selected, actual, sql);
+            hadFirstStatement = begunByApplication && !stepIsBeginning;
         }
 
         private void rejectOtherDatabase(@Nullable DataSource wanted, WatchedDataSource actual, String sql)
@@ -144,7 +130,7 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         WatchedDataSource actual =
                 RoutedConnection.isEnclosed(connection) ? WatchedDataSource.behind(connection) : null;
         if (actual == null || DataSourceChain.isRouting(actual.target())) {
-            return null;
+            return null; // The transaction is not the SDK's, or there is no single intercepted pool to compare with.
         }
         if (!actual.hasParticipant()
                 && (connection.getAutoCommit() || TransactionSynchronizationManager.isCurrentTransactionReadOnly())) {
@@ -166,7 +152,10 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         return selected == null ? router.getResolvedDefaultDataSource() : selected;
     }
 
-    /** Returns the entry that the application selects by a key, whatever Spring's read-only flag says, or null. */
+    /**
+     * Returns the entry that the application selects by a key, or null. Spring's read-only flag is hidden from the
+     * router meanwhile, because a replica that it derives from the flag is not a selection of the application.
+     */
     private @Nullable DataSource selectedEntry() {
         boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
         TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);

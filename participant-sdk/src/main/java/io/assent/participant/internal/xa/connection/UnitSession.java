@@ -80,14 +80,15 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     }
 
     @Override
-    void managerCommits() {
+    void runCommitAction() {
         Objects.requireNonNull(onCommit).run();
     }
 
     @Override
     void released(BranchConnection handle) {
         Runnable action = onRelease;
-        if (handle == firstHandle() && action != null) {
+        boolean closedByManager = handle == firstHandle();
+        if (closedByManager && action != null) {
             onRelease = null;
             action.run();
         }
@@ -113,6 +114,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         }
     }
 
+    /** Records what the statement may do. A violation does not stop the statement, but forbids the unit's commit. */
     @Override
     void check(Call call, SqlText sql) throws SQLException {
         WriteWatch.inBranch(sql.effect() == SqlEffect.CHANGES);
@@ -166,7 +168,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
 
     private boolean isHeldBy(ConnectionHolder holder) {
         if (holder.getConnectionHandle() == null) {
-            return false;
+            return false; // The holder has no connection, and getConnection() would throw.
         }
         try {
             Connection connection = holder.getConnection();
@@ -229,7 +231,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     @Override
     public boolean rollBackTo(Savepoint savepoint) {
         if (failure.isCancelled() || failure.isConnectionLost()) {
-            return false;
+            return false; // The whole branch is aborting or gone, which no savepoint can repair.
         }
         try {
             connection().rollback(savepoint);
@@ -258,6 +260,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         }
     }
 
+    /** Runs {@code acquire} as one activity of the permit, in which deadlock detection finds the lock's holder. */
     @Override
     public void awaitLock(Consumer<Consumer<TransactionId>> acquire) {
         BranchPermit permit;
@@ -267,8 +270,9 @@ public final class UnitSession extends BranchSession implements BranchAccess {
             throw new DataAccessResourceFailureException("The branch has lost its connection", e);
         }
         try {
-            BranchPermit.Activity waiting = permit.begin(endWait());
-            acquire.accept(waiting::blockedBy);
+            BranchPermit.Activity waiting = beginActivity(permit);
+            Consumer<TransactionId> reportHolder = waiting::blockedBy;
+            acquire.accept(reportHolder);
         } finally {
             permit.end();
         }
@@ -279,6 +283,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         return !mayHaveChanged;
     }
 
+    /** A cancellation rejects all further statements, including the one that would have released the state. */
     @Override
     public boolean mayHaveLeftState() {
         return failure.isCancelled() && hasSessionState;
@@ -292,14 +297,21 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     /** A database keeps the locks of a closed connection for as long as its statement runs, so that is ended first. */
     @Override
     public void disconnect() {
-        Deadline until = Deadline.in(CANCEL_TIMEOUT);
-        while (timeOut() && !until.isOver()) {
-            LockSupport.parkNanos(CANCEL_INTERVAL.toNanos());
-        }
+        cancelUntilIdle();
         try {
             xaSession().disconnect();
         } catch (SQLException | RuntimeException e) {
             LOG.debug("The pool has already closed the connection", e);
+        }
+    }
+
+    /** Repeats the cancellation, because a statement misses one that comes before it has reached the database. */
+    private void cancelUntilIdle() {
+        Deadline until = Deadline.in(CANCEL_TIMEOUT);
+        boolean wasRunning = cancelAtDeadline();
+        while (wasRunning && !until.isOver()) {
+            LockSupport.parkNanos(CANCEL_INTERVAL.toNanos());
+            wasRunning = cancelAtDeadline();
         }
     }
 
@@ -312,6 +324,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     @Override
     void restoreSettings() throws SQLException {
         if (hasSelectedData()) {
+            // The selection ends here. If it was meant for the next unit, that one must not run without it.
             tenant().unitEnded(xaSession());
         }
         tenant().settings().restore();

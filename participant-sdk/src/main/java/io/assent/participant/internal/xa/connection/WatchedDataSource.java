@@ -191,29 +191,36 @@ public final class WatchedDataSource {
         @Nullable Object[] arguments = call.getArguments();
         // The arguments are a login, or a time limit in Druid's variant of the method.
         boolean hasLogin = arguments.length == 2;
-        ConnectionSource direct = () -> DruidFilters.allowExemptions(DataSourceProxies.proceed(call));
-        ConnectionSource pool = hasLogin ? direct : () -> HandlerAutoCommit.apply(direct.open());
+        ConnectionSource pool = poolBehind(call, hasLogin);
         Owner own = owner;
         boolean inUnit = units.position() == WorkPosition.IN_UNIT;
         if (own == null) {
             return connectionWithoutParticipant(pool, inUnit);
         }
+        // A thread that probes which tenant a router's entry selects is lent a spare connection.
         Connection forProbe = hasLogin ? null : own.tenants().connectionForProbe();
         if (forProbe != null) {
             return forProbe;
         }
-        BranchSession session = inUnit ? unitSession(own) : readingSession(own);
+        BranchSession session = inUnit ? unitSession(own) : beginReadingSession(own);
         if (session == null) {
             return outside(pool);
         }
         // A unit's first connection belongs to its transaction manager, which spares most units the stack walk.
         boolean forManager = inUnit && session.firstHandle() == null;
         if (!forManager && KnownCaller.ISOLATED_WORK.isOnStack()) {
+            // The work of an ID generator or a lock library must survive a rollback of the branch.
             session.abandon();
             return outside(pool);
         }
         session.source = this;
         return DruidFilters.apply(target, session.open(hasLogin ? (String) arguments[0] : null));
+    }
+
+    /** Returns the source that lets the intercepted call proceed to the target. It opens no connection yet. */
+    private static ConnectionSource poolBehind(MethodInvocation call, boolean hasLogin) {
+        ConnectionSource direct = () -> DruidFilters.allowExemptions(DataSourceProxies.proceed(call));
+        return hasLogin ? direct : () -> HandlerAutoCommit.apply(direct.open());
     }
 
     /** Returns the session of the running unit, which must be one of this participant. */
@@ -225,7 +232,7 @@ public final class WatchedDataSource {
     }
 
     /** Begins a read in the branch, or returns null if this thread's queries have no branch here to see. */
-    private @Nullable BranchSession readingSession(Owner own) {
+    private @Nullable BranchSession beginReadingSession(Owner own) {
         return visibility
                 .begin(own.participant())
                 .map(read -> new ReadSession(read, own.traits(), outsideRules::changeOutsideUnit))
@@ -236,7 +243,7 @@ public final class WatchedDataSource {
     private Connection connectionWithoutParticipant(ConnectionSource pool, boolean inUnit) throws SQLException {
         Connection connection = openOnPrimaryIfNeeded(pool);
         if (wraps(connection, BranchSession.class)) {
-            return connection;
+            return connection; // A participant's data source behind this one has returned its branch's connection.
         }
         if (visibility.needBranch() && DataSourceChain.isRouting(target)) {
             closeAndRejectIfReplica(connection);
@@ -277,13 +284,15 @@ public final class WatchedDataSource {
         TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
         try {
             Connection primary = pool.open();
-            if (!isForeign(primary) || !DataSourceChain.isRouting(target)) {
+            boolean routedToOtherDatabase = isForeign(primary) && DataSourceChain.isRouting(target);
+            if (!routedToOtherDatabase) {
                 return primary;
             }
-            primary.close(); // This database has no branch, so the router's own choice stands.
+            primary.close();
         } finally {
             TransactionSynchronizationManager.setCurrentTransactionReadOnly(true);
         }
+        // That database has no branch, so the router chooses again with the flag, and may use a replica.
         return pool.open();
     }
 
