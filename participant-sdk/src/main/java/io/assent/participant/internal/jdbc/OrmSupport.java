@@ -31,8 +31,14 @@ public interface OrmSupport {
     }
 
     /**
-     * Watches the entities that this thread loads until the scope is closed. If one was modified and never saved, the
-     * transaction is then marked rollback-only.
+     * Watches the entities that this thread loads until the scope is closed. Closing it does two things:
+     *
+     * <ol>
+     *   <li>It marks the transaction rollback-only if an entity was modified and never saved.
+     *   <li>It reconciles the request's persistence context with the changes. Its outdated entities are reloaded,
+     *       unless the transaction is rollback-only. If the changes concern it, it is {@linkplain #clearUnlessCommitted
+     *       cleared after an abort}.
+     * </ol>
      *
      * @param resource the request's persistence context, whose entities are watched too, or null
      */

@@ -58,27 +58,40 @@ final class EntitySnapshots {
         snapshots.keySet().retainAll(known);
     }
 
+    /** Returns whether a session has loaded or saved the entity, even if it is no longer watched. */
     boolean contains(Object entity) {
         return known.contains(entity);
     }
 
     /** Records the state that the database has now. */
     void record(Object entity, EntityPersister persister, @Nullable Object[] values) {
-        record(entity, persister, values, true);
+        record(entity, persister, values, /* collectionsSaved= */ true);
     }
 
     /** Records the state in which an entity was loaded earlier. Changes to its collections have not been saved. */
     void recordLoaded(Object entity, EntityPersister persister, @Nullable Object[] values) {
-        record(entity, persister, values, false);
+        record(entity, persister, values, /* collectionsSaved= */ false);
     }
 
     private void record(Object entity, EntityPersister persister, @Nullable Object[] values, boolean collectionsSaved) {
-        if (persister.getFactory() == ignoredFactory || (known.size() >= LIMIT && !contains(entity))) {
+        if (persister.getFactory() == ignoredFactory) {
             return;
         }
         if (!contains(entity)) {
+            if (known.size() >= LIMIT) {
+                return;
+            }
             copies.add(entity, persister, persister.getIdentifierMapping().getIdentifier(entity));
         }
+        Snapshot snapshot = snapshotOf(persister, values, collectionsSaved);
+        known.add(entity);
+        if (persister.isMutable()) {
+            snapshots.put(entity, snapshot);
+        }
+    }
+
+    /** Copies the values, so that a later change to a mutable one does not reach the snapshot. */
+    private static Snapshot snapshotOf(EntityPersister persister, @Nullable Object[] values, boolean collectionsSaved) {
         Type[] types = persister.getPropertyTypes();
         @Nullable Object[] copy = new Object[values.length];
         for (int i = 0; i < values.length; i++) {
@@ -90,10 +103,7 @@ final class EntitySnapshots {
                 copy[i] = fetched ? types[i].deepCopy(value, persister.getFactory()) : value;
             }
         }
-        known.add(entity);
-        if (persister.isMutable()) {
-            snapshots.put(entity, new Snapshot(persister, Arrays.asList(copy)));
-        }
+        return new Snapshot(persister, Arrays.asList(copy));
     }
 
     /** Returns whether saving the entity would overwrite a change that was made through another instance. */
@@ -131,6 +141,7 @@ final class EntitySnapshots {
         if (snapshot == null || stored == null) {
             return false;
         }
+        // A merge renews the snapshot, so an entity that was merged before can match it although it was modified.
         boolean unmodified = !everMerged.contains(entity) && changedProperty(entity, snapshot) == null;
         return unmodified && rowDiffersFrom(snapshot, stored);
     }
@@ -166,10 +177,11 @@ final class EntitySnapshots {
         }
         Object managed = session.getPersistenceContext().getEntity(session.generateEntityKey(id, own.persister()));
         Snapshot loaded = snapshots.get(managed);
-        return managed != entity
-                && loaded != null
-                && !copies.isMergedFrom(managed, entity)
-                && changedProperty(managed, loaded) != null;
+        if (managed == entity || loaded == null) {
+            return false;
+        }
+        boolean changesCameFromEntity = copies.isMergedFrom(managed, entity);
+        return !changesCameFromEntity && changedProperty(managed, loaded) != null;
     }
 
     /** Returns whether an entity of the session has been saved, or its row has been changed through another instance. */
@@ -187,11 +199,11 @@ final class EntitySnapshots {
             everMerged.add(entity);
             record(entity, snapshot.persister(), snapshot.persister().getValues(entity));
         } else {
-            release(entity);
+            release(entity); // It has no snapshot to renew, for example because it is new, but now counts as known.
         }
     }
 
-    /** Stops watching an entity. */
+    /** Stops watching an entity, but records it as known, so that it does not count as an unsaved element. */
     void release(Object entity) {
         snapshots.remove(entity);
         if (known.size() < LIMIT) {

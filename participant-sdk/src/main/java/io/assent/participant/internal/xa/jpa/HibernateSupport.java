@@ -104,9 +104,15 @@ public final class HibernateSupport implements OrmSupport {
     }
 
     @Override
-    public void clearUnlessCommitted(TransactionContext context, @Nullable Object resource) {
+    public void clearUnlessCommitted(TransactionContext context, Object resource) {
         SessionImplementor session = sessionOf(resource);
-        if (session != null && context.isInitiated()) {
+        if (session != null) {
+            clearSessionUnlessCommitted(session, context);
+        }
+    }
+
+    private static void clearSessionUnlessCommitted(SessionImplementor session, TransactionContext context) {
+        if (context.isInitiated()) {
             context.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {
@@ -182,18 +188,37 @@ public final class HibernateSupport implements OrmSupport {
         WATCHED.set(snapshots);
         return () -> {
             WATCHED.set(before);
-            Optional<String> unsaved = snapshots.firstUnsavedChange();
-            unsaved.ifPresent(change -> ContextState.of(context).abort(unsavedMessage(change)));
-            if (requestSession == null) {
-                return;
-            }
-            if (unsaved.isPresent() || snapshots.affects(requestSession)) {
-                clearUnlessCommitted(context, resource);
-            }
-            if (!context.isRollbackOnly()) {
-                refreshOutdated(requestSession, snapshots.copies(), context);
+            boolean hadUnsavedChange = abortIfUnsaved(snapshots, context);
+            if (requestSession != null) {
+                reconcileRequestSession(requestSession, snapshots, hadUnsavedChange, context);
             }
         };
+    }
+
+    /** Aborts the transaction if an entity was modified and never saved, and returns whether one was. */
+    private static boolean abortIfUnsaved(EntitySnapshots snapshots, TransactionContext context) {
+        Optional<String> unsaved = snapshots.firstUnsavedChange();
+        unsaved.ifPresent(change -> ContextState.of(context).abort(unsavedMessage(change)));
+        return unsaved.isPresent();
+    }
+
+    /**
+     * Prepares the request's session, which outlives the transaction, for either outcome. After an abort, its entities
+     * must not keep values that were never stored. After a commit, they must show the transaction's changes.
+     */
+    private static void reconcileRequestSession(
+            SessionImplementor session,
+            EntitySnapshots snapshots,
+            boolean hadUnsavedChange,
+            TransactionContext context) {
+        boolean mayHoldUncommittedValues = hadUnsavedChange || snapshots.affects(session);
+        if (mayHoldUncommittedValues) {
+            clearSessionUnlessCommitted(session, context);
+        }
+        boolean canStillCommit = !context.isRollbackOnly();
+        if (canStillCommit) {
+            refreshOutdated(session, snapshots.copies(), context);
+        }
     }
 
     private static void recordLoadedEntities(SessionImplementor session, EntitySnapshots snapshots) {
