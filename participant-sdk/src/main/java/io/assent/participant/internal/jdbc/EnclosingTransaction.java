@@ -44,7 +44,7 @@ public final class EnclosingTransaction implements AutoCloseable {
     /** The connection holder or persistence context that identifies the transaction, if its manager reveals one. */
     private final @Nullable ResourceHolderSupport resource;
 
-    /** Reports whether the latest transaction that has joined directly has ended. */
+    /** Reports whether the latest transaction that has joined directly has ended. True if none has joined. */
     private BooleanSupplier joinedHasEnded = () -> true;
 
     /**
@@ -153,19 +153,21 @@ public final class EnclosingTransaction implements AutoCloseable {
         for (EnclosingTransaction each = CURRENT.get(); each != null; each = each.outer) {
             ResourceHolderSupport holder = each.resource;
             if (holder != null && holder == resourceOf(manager)) {
-                each.admit(definition, ended, holder);
+                each.applyIfDirect(definition, ended, holder);
                 return;
             }
         }
     }
 
-    private void admit(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder) {
+    /** Applies the attributes of a joining transaction and records it as running, unless it joins indirectly. */
+    private void applyIfDirect(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder) {
         // Neither a transaction inside a joined one nor the method's own @Transactional joins directly.
         if (hasRunningJoin() || method.name().equals(definition.getName())) {
             return;
         }
         boolean wouldBeginAlone = definition.getPropagationBehavior() != PROPAGATION_MANDATORY;
         if (wouldBeginAlone && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            // Warns that the joining transaction now lasts until the enclosing method returns.
             method.reportWidened(definition.getName());
         }
         try {
@@ -193,7 +195,8 @@ public final class EnclosingTransaction implements AutoCloseable {
             applyIsolation(current, level, definition.getName());
         }
         if (timeout > TIMEOUT_DEFAULT) {
-            current.unwrap(StatementDeadline.class).begin(timeout, ended, holder::setRollbackOnly);
+            Runnable onExpiry = holder::setRollbackOnly;
+            current.unwrap(StatementDeadline.class).begin(timeout, ended, onExpiry);
         }
     }
 
@@ -215,7 +218,8 @@ public final class EnclosingTransaction implements AutoCloseable {
         }
         // A method with @Transactional may have relied on the default level before it received the SDK's annotation.
         boolean mustKeepDefault = lowers && method.isTransactional();
-        if (mustKeepDefault || !control.changeTo(level)) {
+        boolean changed = !mustKeepDefault && control.changeTo(level);
+        if (!changed) {
             method.reportIgnored(
                     joining, SpringTransactions.isolationOf(level), SpringTransactions.isolationOf(actual));
             return;

@@ -162,6 +162,7 @@ public enum Schema {
         }
     }
 
+    /** Rolls back any open transaction, and returns whether all tables can be read. */
     private static boolean tablesExist(Connection connection, Dialect dialect, Tables tables) throws SQLException {
         rollBack(connection); // After a failed script, PostgreSQL rejects all further statements of the transaction.
         try {
@@ -182,7 +183,7 @@ public enum Schema {
         if (BuiltInDialect.of(dialect).lacksTable(connection, table)) {
             return false;
         }
-        probe(connection, table);
+        requireReadable(connection, table);
         return true;
     }
 
@@ -192,7 +193,8 @@ public enum Schema {
         }
     }
 
-    private static void probe(Connection connection, String table) throws SQLException {
+    /** Throws if the table cannot be read. A timeout refuses the startup, so it is not taken for a missing table. */
+    private static void requireReadable(Connection connection, String table) throws SQLException {
         try {
             Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");
         } catch (SQLException e) {
@@ -226,7 +228,7 @@ public enum Schema {
     private static void validate(Connection connection, Dialect dialect, Tables tables) {
         for (String table : tables.names()) {
             try {
-                probe(connection, tables.prefix() + table);
+                requireReadable(connection, tables.prefix() + table);
             } catch (SQLException e) {
                 throw new StartupRefusedException(
                         "The participant's table " + table + " is missing or cannot be read (" + e.getMessage() + ").",

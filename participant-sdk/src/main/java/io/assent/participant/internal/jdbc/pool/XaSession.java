@@ -140,7 +140,7 @@ public final class XaSession {
             identifyServer();
             id = engine.lockWaits().sessionOf(physical);
         }
-        next.setSession(id, false);
+        next.setSession(id, /* confirmed= */ false);
         permit = next;
     }
 
@@ -161,6 +161,7 @@ public final class XaSession {
 
     /** Starts a branch. From now on, no call on the {@link #connection} ends it. */
     public void begin(Xid branch) throws XAException, SQLException {
+        // A driver that reconnects by itself would otherwise go on to commit each statement separately.
         if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             physical.setAutoCommit(false);
             autoCommitOff = true;
@@ -212,7 +213,10 @@ public final class XaSession {
         }
     }
 
-    /** Calls XA end, unless a rollback follows and the database would reject the call, which the driver logs. */
+    /**
+     * Calls XA end. Before a rollback, the call is skipped if the database has already ended the branch's work, because
+     * the database would reject it and the driver would log that error.
+     */
     public void end(Xid branch, int flag) throws XAException {
         boolean wouldBeRejected = flag == XAResource.TMFAIL && endedByDatabase;
         if (!wouldBeRejected) {
@@ -240,10 +244,12 @@ public final class XaSession {
      * @param rowQuery returns the query that finds the branch's row
      */
     public int prepare(Xid branch, Supplier<String> rowQuery) throws XAException {
-        return resource() instanceof CheckingResource checking
-                ? checking.prepareIfIntact(
-                        branch, intactCondition != null ? intactCondition : "EXISTS (" + rowQuery.get() + ")")
-                : resource.prepare(branch);
+        XAResource timeLimited = resource();
+        if (timeLimited instanceof CheckingResource checking) {
+            String hasRow = intactCondition != null ? intactCondition : "EXISTS (" + rowQuery.get() + ")";
+            return checking.prepareIfIntact(branch, hasRow);
+        }
+        return timeLimited.prepare(branch);
     }
 
     public BuiltInDialect engine() {
@@ -333,8 +339,9 @@ public final class XaSession {
     }
 
     /**
-     * Aborts the connection, because a close can wait for the running statement. If a {@code KILL} could {@linkplain
-     * #canCancel reach another server}, none may be sent. MySQL's driver can still abort then, but MariaDB's cannot.
+     * Aborts the connection, because a close can wait for the running statement. No {@code KILL} may be sent if it
+     * could {@linkplain #canCancel reach another server}. The driver's plain {@code abort} is used then, or nothing at
+     * all if even that sends a {@code KILL}.
      */
     private void abortSafely() {
         if (canCancel()) {

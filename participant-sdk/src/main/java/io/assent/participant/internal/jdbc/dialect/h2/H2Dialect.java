@@ -218,7 +218,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     public DatabaseTraits inspect(Connection connection) throws SQLException {
         return new DatabaseTraits(
                 DatabaseTraits.prefix(connection, connection.getSchema()),
-                null,
+                /* intactQuery= */ null,
                 JdbcSessionSettings::new,
                 H2Statements::mayCommit);
     }

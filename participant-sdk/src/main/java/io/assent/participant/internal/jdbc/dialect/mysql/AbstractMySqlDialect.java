@@ -93,6 +93,7 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return false;
     }
 
+    /** Assumes that there are changes, because these engines {@linkplain #knowsUncommittedChanges cannot tell}. */
     @Override
     public final boolean hasUncommittedChanges(Connection connection) {
         return true;
@@ -114,9 +115,9 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
                 Sql.text(connection, "SELECT COALESCE(DATABASE(), '')").orElse("");
         return new DatabaseTraits(
                 DatabaseTraits.prefix(connection, database),
-                row -> row + " FOR UPDATE",
+                /* intactQuery= */ row -> row + " FOR UPDATE",
                 JdbcSessionSettings::new,
-                statement -> false);
+                /* commitsImplicitly= */ statement -> false);
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.sql.XAConnection;
 import javax.transaction.xa.XAResource;
@@ -78,13 +79,26 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        DatabaseMetaData database = connection.getMetaData();
+        requireSupportedVersion(connection.getMetaData());
+        requirePreparedTransactions(connection, branches);
+        asynchronousCommit =
+                "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
+        if (Sql.text(connection, HIDES_STANDBY_WARNING).isPresent()) {
+            LOG.warn("With client_min_messages=error, PostgreSQL does not report a commit that has stopped waiting for"
+                    + " its synchronous standby, so a failover can lose it. Set client_min_messages to warning");
+        }
+    }
+
+    private void requireSupportedVersion(DatabaseMetaData database) throws SQLException {
         if (database.getDatabaseMajorVersion() < MIN_VERSION) {
             throw new StartupRefusedException(
                     "The SDK does not support this database version: " + database.getDatabaseMajorVersion() + "."
                             + database.getDatabaseMinorVersion() + ".",
                     "Use " + versions() + ".");
         }
+    }
+
+    private static void requirePreparedTransactions(Connection connection, int branches) throws SQLException {
         long maxPrepared = Sql.number(connection, "SELECT current_setting('max_prepared_transactions')::int");
         if (maxPrepared < branches) {
             throw new StartupRefusedException(
@@ -96,12 +110,6 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                             + " assent.participant.connections to a smaller number. Change and restart any standbys"
                             + " first, because a standby with a lower value than its primary stops replaying."
                             + " On a managed service, use the provider's parameter settings.");
-        }
-        asynchronousCommit =
-                "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
-        if (Sql.text(connection, HIDES_STANDBY_WARNING).isPresent()) {
-            LOG.warn("With client_min_messages=error, PostgreSQL does not report a commit that has stopped waiting for"
-                    + " its synchronous standby, so a failover can lose it. Set client_min_messages to warning");
         }
     }
 
@@ -139,6 +147,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         List<Optional<String>> results = Sql.firstValues(connection, statements, values);
+        // Two statements return rows: the INSERT always returns one, and the query may return none.
         if (results.size() != 2 || results.getFirst().isEmpty()) {
             throw new SQLException("The driver returned an incomplete result for: " + statements);
         }
@@ -167,12 +176,14 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     /**
-     * Returns a condition that replaces the query for the row that this transaction inserted first. No rollback to a
-     * savepoint can remove that row, so it is visible in its own transaction, and in others once that has committed.
+     * Returns a condition that replaces the query for the branch's row, which the given transaction inserted with its
+     * first statement. No rollback to a savepoint can remove such a row. It is therefore visible while that transaction
+     * is still the current one, and in later transactions once it has committed.
      */
     private static String seesRowOf(String xid) {
-        return "pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid + "') = 'committed' AND "
-                + HAS_WRITTEN + ")";
+        String isStillCurrent = "pg_current_xact_id_if_assigned() = '" + xid + "'";
+        String hasCommitted = "pg_xact_status('" + xid + "') = 'committed'";
+        return isStillCurrent + " OR (" + hasCommitted + " AND " + HAS_WRITTEN + ")";
     }
 
     /** Makes the transaction of these statements wait for the disk, even if the default is not to. */
@@ -231,12 +242,13 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         String hasMarker = "current_setting(" + ROW_MARKER + ", true) <> ''";
         String restoresRole =
                 "(current_setting('role') = " + role + " OR set_config('role', " + role + ", false) IS NOT NULL)";
+        UnaryOperator<String> intactQuery = row -> "SELECT 1 WHERE (" + hasMarker + " OR EXISTS (" + row + ")) AND "
+                + HAS_WRITTEN + " AND " + restoresRole;
         return new DatabaseTraits(
-                "",
-                row -> "SELECT 1 WHERE (" + hasMarker + " OR EXISTS (" + row + ")) AND " + HAS_WRITTEN + " AND "
-                        + restoresRole,
+                /* tablePrefix= */ "",
+                intactQuery,
                 PostgresSessionSettings::new,
-                statement -> false);
+                /* commitsImplicitly= */ statement -> false);
     }
 
     @Override
