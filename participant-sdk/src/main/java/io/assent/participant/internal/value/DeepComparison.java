@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
@@ -81,10 +80,14 @@ public final class DeepComparison {
             return Optional.empty();
         }
         Optional<String> difference = compareContent(path, value, copy, declared);
-        difference.ifPresent(found -> assumedEqual.remove(value));
+        if (difference.isPresent()) {
+            // A search for a set's element continues after a difference, and may compare the same pair again.
+            assumedEqual.remove(value);
+        }
         return difference;
     }
 
+    /** Also compares the fields of a map or a collection, because the application's subclass may have its own. */
     private Optional<String> compareContent(String path, Object value, Object copy, Class<?> declared) {
         if (value instanceof Map<?, ?> map && copy instanceof Map<?, ?> other) {
             return compareElements(path, map.keySet(), other.keySet())
@@ -97,7 +100,8 @@ public final class DeepComparison {
             return compareElements(path, elements, others).or(() -> compareFields(path, value, copy));
         }
         if (value instanceof Timestamp loaded && copy instanceof Date date) {
-            return changedUnless(loaded.toInstant().equals(date.toInstant()), path); // JPA puts these into Date fields.
+            // JPA loads a Timestamp into a Date field, whose copy is a plain Date.
+            return changedUnless(loaded.toInstant().equals(date.toInstant()), path);
         }
         if (value.getClass() != copy.getClass()) {
             return Optional.of(path + " is a " + value.getClass().getName() + ", but would be read back as a "
@@ -148,16 +152,22 @@ public final class DeepComparison {
 
     private Optional<String> compareElements(String path, Collection<?> elements, Collection<?> copies) {
         if (elements.size() != copies.size()) {
-            return changedUnless(false, path);
+            return changed(path);
         }
         if (comparatorOf(elements) != comparatorOf(copies)) {
             return Optional.of(path + " would be read back without its comparator");
         }
         List<@Nullable Object> unpaired = new ArrayList<>(copies);
-        return first(elements.stream().map(element -> {
+        for (Object element : elements) {
+            // Except in a set, the copies are in the order of the elements, so the next one is the first that is left.
             int index = copies instanceof Set ? indexOfCopy(element, unpaired) : 0;
-            return compare(path + "[]", element, unpaired.remove(index), Object.class);
-        }));
+            Object copy = unpaired.remove(index);
+            Optional<String> difference = compare(path + "[]", element, copy, Object.class);
+            if (difference.isPresent()) {
+                return difference;
+            }
+        }
+        return Optional.empty();
     }
 
     /**
@@ -166,15 +176,19 @@ public final class DeepComparison {
      */
     private int indexOfCopy(@Nullable Object element, List<@Nullable Object> copies) {
         int equal = copies.indexOf(element);
-        return equal >= 0
-                ? equal
-                : IntStream.range(0, copies.size())
-                        .filter(index -> compare("", element, copies.get(index), Object.class)
-                                .isEmpty())
-                        .findFirst()
-                        .orElse(0);
+        if (equal >= 0) {
+            return equal;
+        }
+        // The element's class may have no equals method.
+        for (int index = 0; index < copies.size(); index++) {
+            if (compare("", element, copies.get(index), Object.class).isEmpty()) {
+                return index;
+            }
+        }
+        return 0;
     }
 
+    /** Returns the comparator that orders the elements, or null if they are unsorted or in their natural order. */
     private static @Nullable Object comparatorOf(Collection<?> elements) {
         Object comparator = switch (elements) {
             case SortedSet<?> set -> set.comparator();
@@ -199,6 +213,10 @@ public final class DeepComparison {
     }
 
     private static Optional<String> changedUnless(boolean same, String path) {
-        return same ? Optional.empty() : Optional.of(path + " would be read back with other content");
+        return same ? Optional.empty() : changed(path);
+    }
+
+    private static Optional<String> changed(String path) {
+        return Optional.of(path + " would be read back with other content");
     }
 }

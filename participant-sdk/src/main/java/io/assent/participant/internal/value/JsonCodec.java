@@ -67,7 +67,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
      * @throws IllegalArgumentException if the value cannot be stored
      */
     public String write(@Nullable Object value) {
-        return write(value, DeepComparison::exact);
+        return writeWithAnyMapper(value, DeepComparison::exact);
     }
 
     /** Returns as much of the value as JSON can hold. This is for generated values, such as timestamps. */
@@ -75,12 +75,16 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         try {
             return write(value);
         } catch (IllegalArgumentException e) {
-            return write(value, DeepComparison::lenient);
+            return writeWithAnyMapper(value, DeepComparison::lenient);
         }
     }
 
-    /** Writes with the ordinary mapper, and if that loses data, with others whose text the ordinary one can read. */
-    private String write(@Nullable Object value, Supplier<DeepComparison> comparison) {
+    /**
+     * Writes with the ordinary mapper, and if that loses data, with others whose text the ordinary one can read.
+     *
+     * @param comparison creates a new comparison for each attempt
+     */
+    private String writeWithAnyMapper(@Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
             return writeWith(json, value, comparison);
         } catch (IllegalArgumentException rejection) {
@@ -95,6 +99,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         }
     }
 
+    /** Makes one attempt with this writer. If Jackson rejects the type itself, starts over with the fallback mapper. */
     private String writeWith(JsonMapper writer, @Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
             String text = writer.writerFor(type).writeValueAsString(value);
@@ -120,8 +125,8 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     private void requireFaithfulCopy(@Nullable Object value, String text, Supplier<DeepComparison> comparison) {
         LostProperties properties = new LostProperties();
         Object copy = json.readerFor(type).withHandler(properties).readValue(text);
-        // This calls the copy's getters, so it must precede the comparison. Writing the value has called its getters,
-        // which may have initialized lazy fields.
+        // Writing the value has called its getters, which may have initialized lazy fields. findLost does the same to
+        // the copy. It must precede the comparison, which would otherwise report those fields as a difference.
         List<String> lost = findLost(properties, text, copy);
         Optional<String> difference = comparison.get().findDifference(value, copy, type.getRawClass());
         if (difference.isPresent() || !lost.isEmpty()) {
@@ -133,41 +138,44 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     }
 
     private String writeWithFallback(@Nullable Object value, Supplier<DeepComparison> comparison) {
-        String text = fallback().write(value, comparison);
+        String text = fallback().writeWithAnyMapper(value, comparison);
         // A later read tries the ordinary mapper first. This checks that it will get as far as the fallback.
         Object unused = read(text);
         return text;
     }
 
     /**
-     * Returns the JSON of a value that no compensation takes, or empty if it cannot be restored. A number without a
-     * declared type may change its class.
+     * Returns the value as JSON, or empty if it cannot be restored. This is for a value that no compensation takes, so
+     * a number without a declared type may change its class.
      */
     public Optional<String> writeIfRestorable(@Nullable Object value) {
-        return writeIfRestorable(value, () -> new DeepComparison(JsonCodec::isSameNumber));
+        return tryWrite(value, () -> new DeepComparison(JsonCodec::isSameNumber));
     }
 
-    /** Does the same for a value that is only compared with another, and so may lack its write-only properties. */
+    /**
+     * Acts like {@link #writeIfRestorable}, for a value that is only compared with another, and so may lack its
+     * write-only properties.
+     */
     public Optional<String> writeIfComparable(@Nullable Object value) {
-        return writeIfRestorable(value, JsonCodec::comparisonForRetries);
+        return tryWrite(value, JsonCodec::ignoringWriteOnly);
     }
 
     /** Returns whether a copy has all the data of the value that {@link #writeIfComparable} would require. */
     boolean isComparableCopy(@Nullable Object value, @Nullable Object copy) {
-        return comparisonForRetries()
+        return ignoringWriteOnly()
                 .findDifference(value, copy, type.getRawClass())
                 .isEmpty();
     }
 
-    private static DeepComparison comparisonForRetries() {
+    private static DeepComparison ignoringWriteOnly() {
         return DeepComparison.withoutWriteOnly(JsonCodec::isSameNumber);
     }
 
-    private Optional<String> writeIfRestorable(@Nullable Object value, Supplier<DeepComparison> comparison) {
+    /** Returns the value as JSON, or empty if it cannot be stored, or if writing would consume it or a part of it. */
+    private Optional<String> tryWrite(@Nullable Object value, Supplier<DeepComparison> comparison) {
         try {
-            return isReadableOnce(value) || ReadOnceMapper.findsPartOf(value)
-                    ? Optional.empty()
-                    : Optional.of(write(value, comparison));
+            boolean wouldBeConsumed = isReadableOnce(value) || ReadOnceMapper.findsPartOf(value);
+            return wouldBeConsumed ? Optional.empty() : Optional.of(writeWithAnyMapper(value, comparison));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
@@ -196,21 +204,27 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         try {
             LostProperties properties = new LostProperties();
             Object value = json.readerFor(type).withHandler(properties).readValue(text);
-            List<String> lost = properties.hasCandidates() ? findLost(properties, text, value) : List.of();
+            List<String> lost = properties.hasUnknown() ? findLost(properties, text, value) : List.of();
             if (!lost.isEmpty()) {
                 throw unreadable("it would lose the properties " + lost, null);
             }
             return value;
         } catch (JacksonException e) {
-            Optional<Object> derived = ReadOnlyMappers.readAndDerive(text, type);
-            if (derived.isPresent()) {
-                return derived.get();
-            }
-            if (needsFallback(e)) {
-                return fallback().read(text);
-            }
-            throw unreadable(e.getOriginalMessage(), e);
+            return readWithOtherMappers(text, e);
         }
+    }
+
+    /** Reads a text on which the ordinary mapper has failed. */
+    private @Nullable Object readWithOtherMappers(String text, JacksonException failure) {
+        // An earlier release may have stored a READ_ONLY property that cannot be read, but that the class can derive.
+        Optional<Object> derived = ReadOnlyMappers.readAndDerive(text, type);
+        if (derived.isPresent()) {
+            return derived.get();
+        }
+        if (needsFallback(failure)) {
+            return fallback().read(text);
+        }
+        throw unreadable(failure.getOriginalMessage(), failure);
     }
 
     /** Returns whether Jackson has rejected the type itself, and the fallback has not been tried yet. */
@@ -230,6 +244,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
                         .isEmpty();
     }
 
+    /** Writes the value that was read from the text, and returns the names of the properties that it has lost. */
     private List<String> findLost(LostProperties properties, String text, @Nullable Object value) {
         String rewritten = json.writerFor(type).writeValueAsString(value);
         return rewritten.equals(text) ? List.of() : properties.find(json.readTree(text), json.readTree(rewritten));

@@ -36,7 +36,8 @@ final class LostProperties extends DeserializationProblemHandler {
         return true;
     }
 
-    boolean hasCandidates() {
+    /** Returns whether Jackson has reported an unknown property. Only such a property can be lost. */
+    boolean hasUnknown() {
         return !unknown.isEmpty();
     }
 
