@@ -159,17 +159,22 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
 
     /**
      * Runs a branch's task on a thread of its own, so that a branch with a silent connection delays no other. The task
-     * is skipped if the branch still has one, and a later round submits it again.
+     * is skipped if the branch still has one, and a later round submits it again. During {@link #startEarly}, it runs
+     * on the caller's thread instead.
      */
     private void submit(LiveBranch branch, Runnable task) {
         if (!usesBranchThreads) {
             task.run();
-        } else if (busy.add(branch)) {
-            try {
-                branchThreads.execute(() -> runAndRelease(branch, task));
-            } catch (TaskRejectedException e) {
-                busy.remove(branch); // The application is shutting down.
-            }
+            return;
+        }
+        boolean alreadyBusy = !busy.add(branch);
+        if (alreadyBusy) {
+            return;
+        }
+        try {
+            branchThreads.execute(() -> runAndRelease(branch, task));
+        } catch (TaskRejectedException e) {
+            busy.remove(branch); // The application is shutting down.
         }
     }
 
@@ -206,10 +211,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             }
         }
         reportedForeign.retainAll(now.transactions());
-        if (before != null && !ofUnknownOrigin.isEmpty()) {
-            incarnations
-                    .foreignAmong(ofUnknownOrigin)
-                    .forEach(transaction -> reportForeign(transaction, before.time()));
+        if (before != null) {
+            reportIfForeign(ofUnknownOrigin, before.time());
         }
     }
 
@@ -225,6 +228,13 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                 .toList();
     }
 
+    /** Asks the coordinators about these transactions, and reports those that they have certainly not begun. */
+    private void reportIfForeign(List<TransactionId> transactions, Instant preparedSince) {
+        if (!transactions.isEmpty()) {
+            incarnations.foreignAmong(transactions).forEach(transaction -> reportForeign(transaction, preparedSince));
+        }
+    }
+
     private void reportForeign(TransactionId transaction, Instant since) {
         reportedForeign.add(transaction);
         notices.record(
@@ -238,11 +248,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     }
 
     private void lookUpOutcomes() {
-        List<LiveBranch> due = branches.all().stream()
-                .filter(branch -> !busy.contains(branch))
-                .filter(branch -> branch.isInDoubt() && branch.timers().takeDueLookup())
-                .limit(MAX_LOOKUP_SIZE)
-                .toList();
+        List<LiveBranch> due = takeDueLookups();
         if (due.isEmpty()) {
             return;
         }
@@ -253,16 +259,14 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
         } catch (CoordinatorUnavailableException e) {
             LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
-            due.forEach(
-                    branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ false)));
+            dispatchToAll(due, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ false));
             return;
         } catch (CoordinatorRefusedException e) {
             LOG.error(
                     "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
                     due.size(),
                     e.getMessage());
-            due.forEach(
-                    branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true)));
+            dispatchToAll(due, new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true));
             return;
         } catch (RuntimeException e) {
             LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
@@ -272,6 +276,29 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         horizons.accept(response.horizons());
     }
 
+    /**
+     * Returns the in-doubt branches for one lookup, and schedules the next lookup of each. A branch that is busy or
+     * does not fit keeps its schedule, and so is still due in the next round.
+     */
+    private List<LiveBranch> takeDueLookups() {
+        List<LiveBranch> due = new ArrayList<>();
+        for (LiveBranch branch : branches.all()) {
+            if (due.size() == MAX_LOOKUP_SIZE) {
+                break;
+            }
+            boolean eligible = !busy.contains(branch) && branch.isInDoubt();
+            if (eligible && branch.timers().takeDueLookup()) {
+                due.add(branch);
+            }
+        }
+        return due;
+    }
+
+    private void dispatchToAll(List<LiveBranch> recipients, BranchEvent event) {
+        recipients.forEach(branch -> dispatch(branch, event));
+    }
+
+    /** Passes an outcome to its branch, unless this release does not know it, or it is another participant's. */
     private void applyOutcome(LookupAnswer.Item item) {
         Optional<LookupOutcome> outcome = Arrays.stream(LookupOutcome.values())
                 .filter(known -> known.name().equals(item.outcome()))

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +27,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It contains active branches, branches that await a decision, and briefly any branch that a message refers to. Its
  * size is bounded by the resource's capacity, the number of prepared branches in the resource, and the messages in
- * progress. This class is thread-safe.
+ * progress.
+ *
+ * <p>A branch that holds nothing is <i>dropped</i> from the registry, possibly just after another thread has found it.
+ * {@link #begin} and {@link #receive} then look it up again, which creates a new one. This class is thread-safe.
  */
 public final class BranchRegistry implements AutoCloseable {
 
@@ -100,7 +102,8 @@ public final class BranchRegistry implements AutoCloseable {
         }
     }
 
-    private void onAdoptedCommit(TransactionId transaction) {
+    /** Runs the action of {@link #afterAdoptedCommit}, or leaves it to that method if no action is set yet. */
+    private void clearCachesAfterAdoptedCommit(TransactionId transaction) {
         hasAdoptedCommit = true;
         Runnable action = clearCaches;
         try {
@@ -173,7 +176,12 @@ public final class BranchRegistry implements AutoCloseable {
      * @throws BranchRefusedException if the branch rejects the work or the deadline expires
      */
     public LiveBranch begin(TransactionId transaction, LiveBranch.WorkRequest request, LiveBranch.Unit unit) {
-        return withBranch(transaction, branch -> branch.begin(request, unit) ? branch : null);
+        while (true) {
+            LiveBranch branch = getOrCreate(transaction);
+            if (branch.beginUnlessDropped(request, unit)) {
+                return branch;
+            }
+        }
     }
 
     /**
@@ -182,10 +190,19 @@ public final class BranchRegistry implements AutoCloseable {
      * @return a future for the reply, which is empty if the message gets none
      */
     CompletableFuture<Optional<Reply>> receive(Message message) {
-        return withBranch(message.transaction(), branch -> branch.receive(message));
+        while (true) {
+            LiveBranch branch = getOrCreate(message.transaction());
+            CompletableFuture<Optional<Reply>> reply = branch.receiveUnlessDropped(message);
+            if (reply != null) {
+                return reply;
+            }
+        }
     }
 
-    /** Rolls back the branch, prepared or not. The caller must know that the transaction aborts. */
+    /**
+     * Rolls back the branch, prepared or not, as a coordinator's ABORT would. The caller must know that the transaction
+     * aborts. This method does not wait for a running unit of work, which defers the rollback.
+     */
     public void abort(TransactionId transaction) {
         Optional<Reply> reply = receive(new Message.Abort(transaction, participant(), transaction.birthTerm()))
                 .getNow(Optional.empty());
@@ -223,20 +240,6 @@ public final class BranchRegistry implements AutoCloseable {
         }
     }
 
-    /**
-     * Applies a function to the transaction's branch.
-     *
-     * @param work returns null if the branch has been dropped, and is then retried with a new instance
-     */
-    private <T> T withBranch(TransactionId transaction, Function<LiveBranch, @Nullable T> work) {
-        while (true) {
-            T result = work.apply(getOrCreate(transaction));
-            if (result != null) {
-                return result;
-            }
-        }
-    }
-
     private LiveBranch newBranch(TransactionId transaction) {
         ResourceOperations operations = new ResourceOperations(
                 resource.branch(transaction),
@@ -248,8 +251,8 @@ public final class BranchRegistry implements AutoCloseable {
         String earlierAbortReason = recentAborts.of(transaction).orElse(null);
         ParticipantBranch state = ParticipantBranch.unknown(transaction, participant(), forgotten, earlierAbortReason);
         BranchTimers timers = new BranchTimers(initialLookupDelay, maxLookupDelay);
-        EndedUnits endedUnits =
-                new EndedUnits(task -> callbacks.submit(transaction, task), () -> onAdoptedCommit(transaction));
+        EndedUnits endedUnits = new EndedUnits(
+                task -> callbacks.submit(transaction, task), () -> clearCachesAfterAdoptedCommit(transaction));
         return new LiveBranch(state, operations, timers, endedUnits, collaborators);
     }
 

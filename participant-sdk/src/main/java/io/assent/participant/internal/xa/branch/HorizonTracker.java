@@ -61,7 +61,7 @@ public final class HorizonTracker implements AutoCloseable {
     }
 
     /** Verifies the horizons of an incoming request in the background, and advances as far as they are confirmed. */
-    void verify(@Nullable List<String> horizons) {
+    void verifyInBackground(@Nullable List<String> horizons) {
         List<String> wellFormed = Objects.requireNonNullElse(horizons, List.<String>of()).stream()
                 .filter(horizon -> horizon != null && TransactionId.looksLikeOne(horizon))
                 .limit(MAX_ANNOUNCED)

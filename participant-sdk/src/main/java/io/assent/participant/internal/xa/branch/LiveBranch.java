@@ -33,9 +33,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * gives to the {@linkplain BranchDriver state machine} under the branch's lock. The events have three sources:
  *
  * <ul>
- *   <li>The application calls {@link #begin} and {@link #end} around each <i>unit of work</i>, which is a local
- *       transaction such as a {@code @Branch} method, and may then request an early {@link #vote}.
- *   <li>The messages of coordinators and peers arrive in {@link #receive}.
+ *   <li>The application calls {@link #beginUnlessDropped} and {@link #end} around each <i>unit of work</i>, which is
+ *       a local transaction such as a {@code @Branch} method, and may then request an early {@link #vote}.
+ *   <li>The messages of coordinators and peers arrive in {@link #receiveUnlessDropped}.
  *   <li>Recovery and shutdown report deadlines, outcomes and abandoned work to {@link #dispatch}.
  * </ul>
  *
@@ -62,7 +62,7 @@ public final class LiveBranch {
     /** Whether the registry has removed this object. A thread that still has it must look the branch up again. */
     private boolean dropped;
 
-    /** The running unit of work, if any. */
+    /** The running unit of work, if any. A unit that is disconnected at the deadline is removed before it ends. */
     private @Nullable Unit unit;
 
     /** The pending reply to a message that the state machine can handle only after the unit has ended. */
@@ -195,7 +195,7 @@ public final class LiveBranch {
      * @throws BranchRefusedException if the state machine rejects the work, or the deadline expires while another unit
      *     runs
      */
-    boolean begin(WorkRequest request, Unit next) {
+    boolean beginUnlessDropped(WorkRequest request, Unit next) {
         return withLock(() -> {
             lock.awaitTurn(this::isBusy, request.deadline());
             if (dropped) {
@@ -228,7 +228,7 @@ public final class LiveBranch {
         }
     }
 
-    /** Returns whether a unit or another thread's read is using the branch. */
+    /** Returns whether a unit or another thread's read is using the branch. Nobody waits for a dropped branch. */
     private boolean isBusy() {
         return !dropped && (work().filter(Work::running).isPresent() || lock.isReadByOtherThread());
     }
@@ -314,23 +314,26 @@ public final class LiveBranch {
      *     dropped
      */
     @Nullable
-    CompletableFuture<Optional<Reply>> receive(Message message) {
+    CompletableFuture<Optional<Reply>> receiveUnlessDropped(Message message) {
         return this.<@Nullable CompletableFuture<Optional<Reply>>>withLock(() -> {
             if (dropped) {
                 return null;
             }
-            PendingOperation before = state().operation();
-            BranchAction response = perform(new BranchEvent.MessageReceived(message));
-            return hasDeferredNewOperation(before)
-                    ? deferReply()
-                    : CompletableFuture.completedFuture(replyIn(response));
+            return process(message);
         });
     }
 
-    /** Returns whether an operation waits for the running unit, other than one that was already waiting. */
-    private boolean hasDeferredNewOperation(@Nullable PendingOperation before) {
-        PendingOperation now = state().operation();
-        return now != null && now.awaitsUnit() && !now.equals(before);
+    /**
+     * Gives a message to the state machine. If the message needs an operation that must wait for the running unit, the
+     * state machine stores that operation, and returns the reply only in response to the unit's end.
+     */
+    private CompletableFuture<Optional<Reply>> process(Message message) {
+        PendingOperation before = state().operation();
+        BranchAction response = perform(new BranchEvent.MessageReceived(message));
+        PendingOperation after = state().operation();
+        // An unchanged operation belongs to an earlier message.
+        boolean waitsForUnit = after != null && after.awaitsUnit() && !after.equals(before);
+        return waitsForUnit ? deferReply() : CompletableFuture.completedFuture(replyIn(response));
     }
 
     /** Returns the reply that {@link #perform} completes after the unit. A superseded message gets no reply. */
@@ -402,6 +405,7 @@ public final class LiveBranch {
         // Before the reply, so that whoever learns of the commit finds no obsolete entry in a cache.
         completeUnitsIfOver();
         if (pendingReply != null && unit == null) {
+            // This event has ended the unit, so a reply in its response is for the message that has waited.
             pendingReply.complete(replyIn(response));
             pendingReply = null;
         }

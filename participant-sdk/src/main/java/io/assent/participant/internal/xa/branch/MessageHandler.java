@@ -85,15 +85,11 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
 
     @Override
     public ReplyBatch answer(MessageBatch batch) {
-        horizons.verify(batch.horizons());
-        long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-        List<Message> messages = Optional.ofNullable(batch.messages()).orElse(List.of()).stream()
-                .flatMap(form -> form.toMessage(now).stream())
-                .filter(message -> message.branch().equals(branches.participant()))
-                .toList();
+        horizons.verifyInBackground(batch.horizons());
+        List<Message> messages = ownMessagesIn(batch);
         List<CompletableFuture<Optional<Reply>>> results =
                 messages.stream().map(this::submit).toList();
-        awaitFirst(results);
+        awaitFirstAndLinger(results);
 
         List<ReplyForm> replies = new ArrayList<>();
         List<ReplyBatch.Problem> problems = new ArrayList<>();
@@ -107,6 +103,15 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             }
         }
         return new ReplyBatch(replies, problems.isEmpty() ? null : problems);
+    }
+
+    /** Decodes the batch's messages for this participant. */
+    private List<Message> ownMessagesIn(MessageBatch batch) {
+        long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        return Optional.ofNullable(batch.messages()).orElse(List.of()).stream()
+                .flatMap(form -> form.toMessage(now).stream())
+                .filter(message -> message.branch().equals(branches.participant()))
+                .toList();
     }
 
     private Optional<ReplyBatch.Problem> problemOf(Message unanswered) {
@@ -131,8 +136,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private void handle(Message key, Message message, CompletableFuture<Optional<Reply>> result) {
         // The reply may have to wait for a unit of work to end, so do not block here.
         CompletableFuture<Void> unused = deliver(message).thenAccept(reply -> {
-            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original))
-                    .flatMap(original -> passGate(message, original));
+            Optional<Reply> finalReply = reply.flatMap(ofBranch -> followUp(message, ofBranch));
             inProgress.remove(key);
             result.complete(finalReply);
         });
@@ -145,15 +149,20 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             if (message instanceof Message.Commit && !hasWorkedHere(message.transaction())) {
                 commitGate.beforeForeignCommit();
             }
-            if (registerIncarnationIfNeeded(message)) {
-                return branches.receive(message);
+            // Unless the transaction's origin is stored first, recovery could take a prepared branch for another
+            // cluster's and never complete it.
+            boolean mayPrepareOrCommit =
+                    message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
+            if (mayPrepareOrCommit && !incarnations.register(message.transaction())) {
+                return CompletableFuture.completedFuture(Optional.empty());
             }
+            return branches.receive(message);
         } catch (RuntimeException e) {
             logFailure(message, e);
+            return CompletableFuture.completedFuture(Optional.empty());
         } finally {
             permits.release();
         }
-        return CompletableFuture.completedFuture(Optional.empty());
     }
 
     /** Returns false if the branch's work may have been done by another instance, or before a restart. */
@@ -163,14 +172,22 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
                 .isPresent();
     }
 
+    /** Does the work that follows a YES vote or a commit, and returns the reply for the sender, if it gets one. */
+    private Optional<Reply> followUp(Message message, Reply reply) {
+        if (message instanceof Message.Prepare prepare && allowsDirectVote(prepare, reply)) {
+            return Optional.of(voteDirectly(prepare, reply));
+        }
+        if (message instanceof Message.Commit && reply instanceof Reply.Acknowledged acknowledgement) {
+            return passGate(message, acknowledgement);
+        }
+        return Optional.of(reply);
+    }
+
     /**
      * Lets the {@link CommitGate} delay or withhold the acknowledgement of a COMMIT. The gate may block, because COMMIT
      * never waits for a unit of work, so that this method runs on the message's own thread.
      */
-    private Optional<Reply> passGate(Message message, Reply reply) {
-        if (!(message instanceof Message.Commit) || !(reply instanceof Reply.Acknowledged acknowledgement)) {
-            return Optional.of(reply);
-        }
+    private Optional<Reply> passGate(Message message, Reply.Acknowledged acknowledgement) {
         try {
             return commitGate.review(acknowledgement);
         } catch (RuntimeException e) {
@@ -188,48 +205,38 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
                 failure);
     }
 
-    /** Under Paxos Commit, also sends a YES vote directly to the acceptors, and says so in the reply. */
-    private Reply withDirectVote(Message message, Reply reply) {
-        // Only YES, because the acceptors take a direct vote as proof that the branch is durably prepared (rule Q5).
-        boolean votesYes = reply instanceof Reply.Voted voted && voted.vote() == Vote.YES;
-        if (votesYes && message instanceof Message.Prepare prepare && allowsDirectVote(prepare) && cast(prepare)) {
-            return new Reply.Voted(reply.transaction(), reply.branch(), Vote.YES, null, /* direct= */ true);
-        }
-        return reply;
-    }
-
     /**
-     * A direct vote carries the PREPARE's list of members as a proposal in ballot 0. Paxos allows one proposal for each
+     * Returns whether the reply is a vote that may also go directly to the acceptors of Paxos Commit.
+     *
+     * <p>It must be YES, because the acceptors take a direct vote as proof that the branch is durably prepared (rule
+     * Q5). It also carries the PREPARE's list of members as a proposal in ballot 0. Paxos allows one proposal for each
      * ballot, so only the leader of the term in which the transaction began may use that ballot (rule Q8).
      */
-    private static boolean allowsDirectVote(Message.Prepare prepare) {
-        return prepare.protocol().asksAcceptors()
+    private static boolean allowsDirectVote(Message.Prepare prepare, Reply reply) {
+        return reply instanceof Reply.Voted voted
+                && voted.vote() == Vote.YES
+                && prepare.protocol().asksAcceptors()
                 && prepare.term() == prepare.transaction().birthTerm()
                 && !prepare.acceptors().isEmpty();
     }
 
-    private boolean cast(Message.Prepare prepare) {
+    /** Sends a YES vote to the acceptors, and returns a reply that says so. Otherwise returns the given reply. */
+    private Reply voteDirectly(Message.Prepare prepare, Reply reply) {
+        boolean sent;
         try {
-            return directVotes.cast(prepare);
+            sent = directVotes.cast(prepare);
         } catch (RuntimeException e) {
             LOG.error(
                     "Failed to send a vote to the acceptors. The leader will forward it: transaction={}",
                     prepare.transaction(),
                     e);
-            return false;
+            return reply;
         }
+        return sent ? new Reply.Voted(reply.transaction(), reply.branch(), Vote.YES, null, /* direct= */ true) : reply;
     }
 
-    /**
-     * Returns whether the message may be processed. Before a branch prepares, the origin of its transaction must be
-     * stored, or recovery could take the branch for another cluster's and never complete it.
-     */
-    private boolean registerIncarnationIfNeeded(Message message) {
-        boolean mayPrepareOrCommit = message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
-        return !mayPrepareOrCommit || incarnations.register(message.transaction());
-    }
-
-    private static void awaitFirst(List<CompletableFuture<Optional<Reply>>> results) {
+    /** Waits for the first result, and then briefly for the others. */
+    private static void awaitFirstAndLinger(List<CompletableFuture<Optional<Reply>>> results) {
         if (results.isEmpty()) {
             return;
         }

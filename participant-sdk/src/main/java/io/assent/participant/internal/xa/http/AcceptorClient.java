@@ -123,6 +123,13 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                     + "{'participant':'','endpoint':''},".length();
         }
 
+        /** Returns the fallbacks on the first call only, so that none of them receives the vote twice. */
+        List<Target> takeFallbacks() {
+            List<Target> taken = fallbacks;
+            fallbacks = List.of();
+            return taken;
+        }
+
         VoteKey key() {
             return new VoteKey(form.transaction(), form.branch());
         }
@@ -141,6 +148,20 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
         /** The number of threads that send this queue's votes, each in one request at a time. */
         private int senders;
+
+        /** Removes as many votes as fit into one request, but at least one if any is waiting. */
+        List<PendingVote> takeBatch() {
+            List<PendingVote> batch = new ArrayList<>();
+            int bytes = 0;
+            while (!waiting.isEmpty() && batch.size() < MAX_VOTES_PER_REQUEST) {
+                bytes += waiting.element().bytes;
+                if (bytes > MAX_BYTES_PER_REQUEST && !batch.isEmpty()) {
+                    break;
+                }
+                batch.add(waiting.remove());
+            }
+            return batch;
+        }
     }
 
     @Override
@@ -150,7 +171,8 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         if (targets.size() < majority || !hasUsableMembers(prepare)) {
             return false;
         }
-        PendingVote vote = new PendingVote(form(prepare), targets.subList(majority, targets.size()));
+        List<Target> fallbacks = targets.subList(majority, targets.size());
+        PendingVote vote = new PendingVote(form(prepare), fallbacks);
         synchronized (this) {
             if (closed || pendingVotes >= MAX_PENDING_VOTES) {
                 return false;
@@ -186,6 +208,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                 prepare.proof());
     }
 
+    /** Queues the vote for one acceptor, and starts another sender if the limit allows. The caller has the monitor. */
     private void enqueue(PendingVote vote, Target target) {
         if (closed) {
             return;
@@ -200,11 +223,11 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     }
 
     private void drain(Target target, VoteQueue queue) {
-        List<PendingVote> batch = nextBatch(target, queue);
+        List<PendingVote> batch = nextBatchOrRetire(target, queue);
         while (!batch.isEmpty()) {
             List<VotesForm.Item> votes = batch.stream().map(vote -> vote.form).toList();
             onResponse(queue, batch, send(target, votes));
-            batch = nextBatch(target, queue);
+            batch = nextBatchOrRetire(target, queue);
         }
     }
 
@@ -229,19 +252,14 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         }
     }
 
-    /** Takes the votes for the next request. If none is queued, this thread stops being a sender. */
-    private synchronized List<PendingVote> nextBatch(Target target, VoteQueue queue) {
-        List<PendingVote> batch = new ArrayList<>();
-        int bytes = 0;
-        while (!queue.waiting.isEmpty() && batch.size() < MAX_VOTES_PER_REQUEST) {
-            bytes += queue.waiting.element().bytes;
-            if (bytes > MAX_BYTES_PER_REQUEST && !batch.isEmpty()) {
-                break;
+    /** Takes the votes for the next request. If none is queued, this sender retires. The last one removes the queue. */
+    private synchronized List<PendingVote> nextBatchOrRetire(Target target, VoteQueue queue) {
+        List<PendingVote> batch = queue.takeBatch();
+        if (batch.isEmpty()) {
+            queue.senders--;
+            if (queue.senders == 0) {
+                queues.remove(target.acceptor(), queue);
             }
-            batch.add(queue.waiting.remove());
-        }
-        if (batch.isEmpty() && --queue.senders == 0) {
-            queues.remove(target.acceptor(), queue);
         }
         return batch;
     }
@@ -260,11 +278,11 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
             }
             for (PendingVote vote : finished) {
                 if (!accepted.contains(vote.key())) {
-                    List<Target> fallbacks = vote.fallbacks;
-                    vote.fallbacks = List.of();
-                    fallbacks.forEach(other -> enqueue(vote, other));
+                    vote.takeFallbacks().forEach(fallback -> enqueue(vote, fallback));
                 }
-                if (--vote.pendingResponses == 0) {
+                // After the fallbacks have been counted, or the vote would stop being in flight twice.
+                vote.pendingResponses--;
+                if (vote.pendingResponses == 0) {
                     pendingVotes--;
                 }
             }
