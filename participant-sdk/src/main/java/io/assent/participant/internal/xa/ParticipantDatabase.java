@@ -118,7 +118,8 @@ public final class ParticipantDatabase implements AutoCloseable {
         int connections = Objects.requireNonNullElse(settings.connections(), poolSettings.size());
         try (Connection connection = DruidFilters.bypass(dataSource.target().getConnection())) {
             this.dialect = DialectSelector.of(connection);
-            dialect.makeReady(connection, settings.declaresOnlySteps() ? 0 : connections);
+            int maxBranches = settings.declaresOnlySteps() ? 0 : connections; // Saga steps prepare nothing.
+            dialect.makeReady(connection, maxBranches);
             this.locks = settings.pollLockWaits() ? BuiltInDialect.of(dialect).lockWaits() : LockWaits.NONE;
             locks.checkServer(connection);
         }
@@ -153,10 +154,13 @@ public final class ParticipantDatabase implements AutoCloseable {
         }
     }
 
-    /** Returns whether the data source is known not to lead to a participant's database, once all of them are open. */
+    /**
+     * Returns whether the data source is known not to lead to a participant's database. Call this only after every
+     * participant's database has been {@linkplain #open opened}, because its data source seems unrelated until then.
+     */
     public static boolean isUnrelated(DataSource dataSource) {
         if (DataSourceChain.isRouting(dataSource)) {
-            return false;
+            return false; // One connection says nothing about the router's other targets.
         }
         try (Connection connection = dataSource.getConnection()) {
             return WatchedDataSource.wraps(connection, WatchedDataSource.class)
@@ -193,15 +197,13 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @throws StartupRefusedException if the tables are missing or belong to another participant
      */
     public Opened open(Schema schema) throws SQLException {
-        String prefix = schema == Schema.CREATE && !hasTables() ? locator.locateOrClaim() : locator.locate();
-        tablePrefix = prefix;
-        schema.apply(pool.spares(), dialect, Schema.BRANCH_TABLES.withPrefix(prefix));
+        String prefix = prepareBranchTables(schema);
         DatabaseTraits traits;
         try (Connection connection = pool.spares().getConnection()) {
             traits = DatabaseTraits.of(dialect, connection).withTablePrefix(prefix);
         }
-        XaDatabase resource = new XaDatabase(
-                participant, pool, new BranchRecordStore(participant, pool.spares(), dialect, traits), dialect);
+        BranchRecordStore records = new BranchRecordStore(participant, pool.spares(), dialect, traits);
+        XaDatabase resource = new XaDatabase(participant, pool, records, dialect);
         resource.requireRecovery();
         DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
         ledger.open();
@@ -213,9 +215,18 @@ public final class ParticipantDatabase implements AutoCloseable {
                 resource,
                 ledger,
                 branch -> new UnitSession(branch, traits),
-                new ParticipantTables(pool.spares(), dialect, traits, resource.records(), ledger),
+                new ParticipantTables(pool.spares(), dialect, traits, records, ledger),
                 new DatabaseWaits(resource, traits, locks),
                 new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
+    }
+
+    /** Locates the participant's own tables, creates or validates them, and returns the qualifier of their names. */
+    private String prepareBranchTables(Schema schema) throws SQLException {
+        boolean createsTables = schema == Schema.CREATE && !hasTables();
+        String prefix = createsTables ? locator.locateOrClaim() : locator.locate();
+        tablePrefix = prefix;
+        schema.apply(pool.spares(), dialect, Schema.BRANCH_TABLES.withPrefix(prefix));
+        return prefix;
     }
 
     /**

@@ -35,17 +35,17 @@ final class BranchFactReader {
     }
 
     /** Records the result of this instance's prepare. If it is unknown, a standby may lack the prepare. */
-    void afterPrepare(PrepareResult result) {
+    void recordPrepare(PrepareResult result) {
         prepareUnconfirmed = result == PrepareResult.UNKNOWN;
     }
 
     /** Records whether the database has acknowledged this instance's commit. */
-    void afterCommit(boolean acknowledged) {
+    void recordCommit(boolean acknowledged) {
         commitAcknowledged = acknowledged;
     }
 
     /** Waits until the standby has this instance's prepare, unless the database has confirmed it. */
-    void confirmPrepare() {
+    void awaitPrepareOnStandby() {
         try {
             awaitReplicationIf(prepareUnconfirmed);
         } catch (SQLException e) {

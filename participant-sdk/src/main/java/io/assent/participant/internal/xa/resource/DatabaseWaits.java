@@ -50,9 +50,15 @@ public final class DatabaseWaits implements WaitSource {
     /** Whether the last attempt to read the lock waits failed, which has then been logged. */
     private volatile boolean failing;
 
+    /** The end of the pause that follows repeated failures. */
     private volatile Deadline nextAttempt = Deadline.in(Duration.ZERO);
 
-    /** What a branch was doing before the database was queried. */
+    /**
+     * What a branch was doing before the database was queried.
+     *
+     * @param permit the branch's claim to a connection, which knows its transaction, session and age
+     * @param activity its statement, or its wait for a connection or a file, or null if it was doing neither
+     */
     private record Sample(BranchPermit permit, BranchPermit.@Nullable Activity activity) {
 
         Sample(BranchPermit permit) {
@@ -153,6 +159,7 @@ public final class DatabaseWaits implements WaitSource {
         return transactions;
     }
 
+    /** Returns the sessions at the heads of the chains that begin outside this instance's branches. */
     private static Set<String> blockersOfOtherSessions(
             Set<String> ownSessions, Map<String, List<BlockedSession>> waitsBySession) {
         List<String> others = waitsBySession.keySet().stream()
@@ -161,6 +168,7 @@ public final class DatabaseWaits implements WaitSource {
         return Head.findAll(others, waitsBySession).stream().map(Head::session).collect(Collectors.toSet());
     }
 
+    /** Returns the heads for which a branch waits, or none if it has moved on since the sample was taken. */
     private static Blockers blockersOf(
             Sample sample, Map<String, TransactionId> ownSessions, Map<String, List<BlockedSession>> waitsBySession) {
         String session = sample.permit().session();
@@ -170,9 +178,9 @@ public final class DatabaseWaits implements WaitSource {
         }
         List<TransactionId> transactions = new ArrayList<>();
         List<String> sessions = new ArrayList<>();
-        TransactionId outsideDatabase = activity.blocker();
-        if (outsideDatabase != null) {
-            transactions.add(outsideDatabase);
+        TransactionId blockerOutsideDatabase = activity.blocker(); // Such as the holder of a file's lock.
+        if (blockerOutsideDatabase != null) {
+            transactions.add(blockerOutsideDatabase);
         }
         List<String> waiters = session == null ? List.of() : List.of(session);
         for (Head head : Head.findAll(waiters, waitsBySession)) {
@@ -224,7 +232,8 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /**
-     * Cancels the victim's wait. A statement is cancelled at the server only if its session is certainly the victim's.
+     * Interrupts the victim's wait in this process, and then cancels its statement at the server if it still runs.
+     * The second step needs a session that is certainly the victim's, or it could cancel the statement of another.
      */
     private void cancel(Sample victim, AbortReason reason) {
         BranchPermit permit = victim.permit();
@@ -253,36 +262,43 @@ public final class DatabaseWaits implements WaitSource {
             failing = false;
             return pairs.stream().collect(Collectors.groupingBy(BlockedSession::waiter));
         } catch (SQLException e) {
-            if (failing) { // From the second failure in a row, pause instead of logging.
-                nextAttempt = Deadline.in(PAUSE_AFTER_FAILURE);
-            } else {
-                LOG.warn(
-                        "Failed to read the database's lock waits, so a deadlock between services may last until a"
-                                + " timeout. If a privilege is missing, grant it and restart the service. {}"
-                                + " participant={} cause={}",
-                        locks.remedy(),
-                        database.participant(),
-                        e.getMessage());
-            }
-            failing = true;
+            onReadFailure(e);
             return Map.of();
         }
     }
 
+    /** Logs the first failure in a row. Each further one pauses the reads instead. */
+    private void onReadFailure(SQLException failure) {
+        if (failing) {
+            nextAttempt = Deadline.in(PAUSE_AFTER_FAILURE);
+        } else {
+            LOG.warn(
+                    "Failed to read the database's lock waits, so a deadlock between services may last until a"
+                            + " timeout. If a privilege is missing, grant it and restart the service. {}"
+                            + " participant={} cause={}",
+                    locks.remedy(),
+                    database.participant(),
+                    failure.getMessage());
+        }
+        failing = true;
+    }
+
     /** Follows the waits of the sessions, and returns the last wait of each chain. Its blocker is the chain's head. */
     public static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> waitsBySession) {
-        List<BlockedSession> heads = new ArrayList<>();
+        List<BlockedSession> lastWaits = new ArrayList<>();
         Set<String> visited = new HashSet<>(sessions);
         Deque<String> pending = new ArrayDeque<>(sessions);
         while (!pending.isEmpty()) {
-            for (BlockedSession pair : waitsBySession.getOrDefault(pending.remove(), List.of())) {
-                if (!waitsBySession.containsKey(pair.blocker())) {
-                    heads.add(pair);
-                } else if (visited.add(pair.blocker())) {
-                    pending.add(pair.blocker());
+            String waiter = pending.remove();
+            for (BlockedSession wait : waitsBySession.getOrDefault(waiter, List.of())) {
+                boolean blockerIsHead = !waitsBySession.containsKey(wait.blocker());
+                if (blockerIsHead) {
+                    lastWaits.add(wait);
+                } else if (visited.add(wait.blocker())) {
+                    pending.add(wait.blocker());
                 }
             }
         }
-        return heads;
+        return lastWaits;
     }
 }

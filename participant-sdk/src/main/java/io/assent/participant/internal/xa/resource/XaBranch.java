@@ -53,8 +53,10 @@ final class XaBranch implements ResourceBranch {
     private final BranchXid xid;
     private final XaDatabase database;
     private final BranchFactReader factReader;
-    private final IsolationControl.Restart restarter = this::restartAt;
     private final HeldSession heldSession;
+
+    /** Lets the session change the branch's isolation level before its first use, which needs a new transaction. */
+    private final IsolationControl.Restart restarter = this::restartAt;
 
     /**
      * Why the latest operation has failed. It is only reported by {@link #objection()}, and never affects an operation.
@@ -73,7 +75,8 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public Optional<Obstacle> begin(Opening opening) {
-        Optional<Obstacle> openFailure = opening.open() ? open(opening) : Optional.empty();
+        boolean isNewBranch = opening.open();
+        Optional<Obstacle> openFailure = isNewBranch ? open(opening) : Optional.empty();
         if (openFailure.isPresent()) {
             return openFailure;
         }
@@ -91,7 +94,8 @@ final class XaBranch implements ResourceBranch {
             return; // A failed insert or the deadline has rolled the branch back.
         }
         held.session().networkTimeout().allowUntil(unitDeadline);
-        if (opening.open()) {
+        boolean isNewBranch = opening.open();
+        if (isNewBranch) {
             boolean declared = opening.isolation() != Isolation.DEFAULT;
             held.session().isolationControl().begin(restarter, declared);
         }
@@ -118,6 +122,7 @@ final class XaBranch implements ResourceBranch {
         return obstacle;
     }
 
+    /** Borrows a session, and starts the XA transaction on it. */
     private Optional<Obstacle> open(Opening opening) {
         BranchPermit permit = BranchPermit.ofNewBranch(xid.transaction());
         BorrowedSession opened;
@@ -173,7 +178,8 @@ final class XaBranch implements ResourceBranch {
 
     /**
      * Returns why the branch may lack some of its work, or empty if it is intact. An SQL error that the application has
-     * caught may have rolled back the whole transaction, and a YES vote would then lose that work (rule P10).
+     * caught may have rolled back the whole transaction, and a YES vote would then lose that work (rule P10). The proof
+     * is the branch row, so this method first inserts a row that has been deferred.
      */
     private Optional<String> findDamage() {
         heldSession.useSdkTimeout();
@@ -256,6 +262,7 @@ final class XaBranch implements ResourceBranch {
         } catch (SQLException e) {
             return failPrepare(BuiltInDialect.DAMAGED + ": " + e.getMessage());
         }
+        // Some sessions check the branch row as part of XA prepare, so that no separate query is needed.
         boolean prepareIncludesCheck = heldSession.isActive() && held.session().checksAtPrepare();
         Optional<String> damage = prepareIncludesCheck ? Optional.empty() : findDamage();
         if (damage.isPresent()) {
@@ -267,27 +274,33 @@ final class XaBranch implements ResourceBranch {
             return failPrepare(XaFailures.describe("XA end", e), e);
         }
         PrepareResult result = callXaPrepare(held);
-        factReader.afterPrepare(result);
+        factReader.recordPrepare(result);
         return result;
     }
 
+    /** Calls XA prepare. After a failure, the branch may be prepared unless the database has reported a rollback. */
     private PrepareResult callXaPrepare(BorrowedSession held) {
         try {
             int result = held.session().prepare(xid, () -> database.records().intactQuery(xid.transaction()));
             if (result != XAResource.XA_OK) {
-                failPrepare("XA prepare returned " + result);
+                recordPrepareFailure("XA prepare returned " + result, null);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
             }
         } catch (XAException e) {
-            PrepareResult failed = failPrepare(XaFailures.describe("XA prepare", e), e);
-            return XaFailures.isRollback(e) ? failed : PrepareResult.UNKNOWN;
+            recordPrepareFailure(XaFailures.describe("XA prepare", e), e);
+            return XaFailures.isRollback(e) ? PrepareResult.FAILED : PrepareResult.UNKNOWN;
         }
+        keepOrReleasePrepared(held);
+        return PrepareResult.PREPARED;
+    }
+
+    /** Releases the session of the prepared branch, unless the engine needs it until the decision. */
+    private void keepOrReleasePrepared(BorrowedSession held) {
         switch (database.dialect().prepared()) {
-            case LOST_WITH_CONNECTION -> held.session().markPrepared();
-            case BOUND_TO_CONNECTION -> {}
+            case LOST_WITH_CONNECTION -> held.session().markPrepared(); // Postpones any close, which would roll back.
+            case BOUND_TO_CONNECTION -> {} // No other session can complete the branch while this one is open.
             case FREE -> heldSession.release(held);
         }
-        return PrepareResult.PREPARED;
     }
 
     /** Ends a read-only branch. It has no row to prove a commit, so it fails if it has written anything. */
@@ -309,9 +322,13 @@ final class XaBranch implements ResourceBranch {
     }
 
     private PrepareResult failPrepare(String reason, @Nullable Exception cause) {
+        recordPrepareFailure(reason, cause);
+        return PrepareResult.FAILED;
+    }
+
+    private void recordPrepareFailure(String reason, @Nullable Exception cause) {
         LOG.warn("Failed to prepare a branch: transaction={}: {}", xid.transaction(), reason, cause);
         objection = reason;
-        return PrepareResult.FAILED;
     }
 
     /**
@@ -324,11 +341,12 @@ final class XaBranch implements ResourceBranch {
     public boolean commitPrepared() {
         BorrowedSession held = heldSession.current();
         if (held != null) {
-            return recordCommitResult(
-                    completeAndRelease(held, resource -> resource.commit(xid, /* onePhase= */ false)));
+            Optional<String> failure =
+                    completeAndRelease(held, resource -> resource.commit(xid, /* onePhase= */ false));
+            return recordCommitResult(failure);
         }
         boolean acknowledged = database.completeOnSpare(xid, spare -> spare.commit(xid, /* onePhase= */ false));
-        factReader.afterCommit(acknowledged);
+        factReader.recordCommit(acknowledged);
         return acknowledged && !isBoundToConnection();
     }
 
@@ -346,10 +364,11 @@ final class XaBranch implements ResourceBranch {
         if (damage.isPresent()) {
             return recordCommitResult(damage);
         }
-        return recordCommitResult(completeAndRelease(held, resource -> {
+        Optional<String> failure = completeAndRelease(held, resource -> {
             heldSession.endWork(held, XAResource.TMSUCCESS);
             resource.commit(xid, /* onePhase= */ true);
-        }));
+        });
+        return recordCommitResult(failure);
     }
 
     /** Keeps the failure of a commit for {@link #objection()}, and returns whether the commit has succeeded. */
@@ -380,7 +399,7 @@ final class XaBranch implements ResourceBranch {
             resource.rollback(xid);
         });
         if (failure.isPresent()) {
-            // The objection stays, because the failure that has led to the rollback says more.
+            // This failure does not replace the objection, which tells why the branch had to roll back.
             heldSession.discard(held);
         }
     }
@@ -420,7 +439,8 @@ final class XaBranch implements ResourceBranch {
         if (closingRollsBackPrepared) {
             FactsRead read = factReader.read();
             boolean absent = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
-            if (!absent && held.session().isOpen()) {
+            boolean mayHoldPreparedBranch = !absent && held.session().isOpen();
+            if (mayHoldPreparedBranch) {
                 return read;
             }
         }
@@ -440,7 +460,7 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public FoundPrepared foundPrepared() {
-        factReader.confirmPrepare();
+        factReader.awaitPrepareOnStandby();
         return ResourceBranch.super.foundPrepared();
     }
 

@@ -117,6 +117,7 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
             throws SQLException, XAException {
         Predicate<Xid> isWanted =
                 xid -> BranchXid.transactionOf(xid, participant).filter(wanted).isPresent();
+        // The dialect may need to check whether a branch that the database still lists has in fact ended.
         Dialect.Ended hasEnded = xid -> hasCommittedRow(spare.connection(), xid);
         try {
             return dialect.listPrepared(spare.session().resource(), isWanted, hasEnded).stream()
@@ -166,14 +167,15 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
     boolean completeOnSpare(BranchXid xid, XaCall call) {
         Deadline deadline = Deadline.in(DETACH_TIMEOUT);
         Completion completion = tryOnSpare(xid, call);
-        while (completion == Completion.UNKNOWN_BRANCH
-                && dialect.prepared() == Prepared.BOUND_TO_CONNECTION
-                && !deadline.isOver()
-                && isPrepared(xid.transaction())) {
+        while (mayBeBoundToOldSession(completion) && !deadline.isOver() && isPrepared(xid.transaction())) {
             LockSupport.parkNanos(RETRY_DELAY.toNanos());
             completion = tryOnSpare(xid, call);
         }
         return completion == Completion.DONE;
+    }
+
+    private boolean mayBeBoundToOldSession(Completion completion) {
+        return completion == Completion.UNKNOWN_BRANCH && dialect.prepared() == Prepared.BOUND_TO_CONNECTION;
     }
 
     private enum Completion {
@@ -184,30 +186,35 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
 
     private Completion tryOnSpare(BranchXid xid, XaCall call) {
         try {
-            BorrowedSession spare = pool.borrowSpare();
-            try {
-                BuiltInDialect.of(dialect).beforeRecovery(spare.connection());
-                call.on(spare.session().resource());
-                spare.release();
-                return Completion.DONE;
-            } catch (XAException | SQLException | RuntimeException e) {
-                if (e instanceof XAException failure && failure.errorCode == XAException.XAER_NOTA) {
-                    spare.release();
-                    LOG.debug("No such prepared branch: transaction={}", xid.transaction(), e);
-                    return Completion.UNKNOWN_BRANCH;
-                }
-                spare.discard();
-                records.failures().record(xid.transaction(), e);
-                LOG.warn("Failed to complete a prepared branch: transaction={}", xid.transaction(), e);
-            }
+            return callAndGiveBack(pool.borrowSpare(), xid, call);
         } catch (SQLException e) {
             records.failures().record(xid.transaction(), e);
             LOG.warn(
                     "Failed to obtain a connection to complete a prepared branch: transaction={}",
                     xid.transaction(),
                     e);
+            return Completion.FAILED;
         }
-        return Completion.FAILED;
+    }
+
+    /** Makes the call on a spare session. Then returns that session to the pool, or closes it if it has failed. */
+    private Completion callAndGiveBack(BorrowedSession spare, BranchXid xid, XaCall call) {
+        try {
+            BuiltInDialect.of(dialect).beforeRecovery(spare.connection());
+            call.on(spare.session().resource());
+            spare.release();
+            return Completion.DONE;
+        } catch (XAException | SQLException | RuntimeException e) {
+            if (e instanceof XAException failure && failure.errorCode == XAException.XAER_NOTA) {
+                spare.release();
+                LOG.debug("No such prepared branch: transaction={}", xid.transaction(), e);
+                return Completion.UNKNOWN_BRANCH;
+            }
+            spare.discard();
+            records.failures().record(xid.transaction(), e);
+            LOG.warn("Failed to complete a prepared branch: transaction={}", xid.transaction(), e);
+            return Completion.FAILED;
+        }
     }
 
     @Override

@@ -134,7 +134,7 @@ public final class BranchRecordStore {
      * transaction on prepare.
      */
     public boolean isVisibleInBranch(Connection branch, TransactionId transaction) throws SQLException {
-        if (traits.intactQuery() == null) {
+        if (traits.intactQuery() == null) { // The engine has no single query for this check.
             return dialect.hasUncommittedChanges(branch)
                     && row(branch, transaction).isPresent();
         }
@@ -194,8 +194,9 @@ public final class BranchRecordStore {
         }
         probePermit.acquireUninterruptibly();
         try {
-            return transactions.run(connection -> isKeyFree(connection, transaction))
-                    || row(transaction).isPresent();
+            boolean keyIsFree = transactions.run(connection -> isKeyFree(connection, transaction));
+            // A row may have been committed since the first read, and then occupies the key too.
+            return keyIsFree || row(transaction).isPresent();
         } finally {
             probePermit.release();
         }
@@ -223,14 +224,14 @@ public final class BranchRecordStore {
     public boolean writeKnown(TransactionId transaction, List<Member> members) {
         try {
             return transactions.run(connection -> {
-                String known = encode(members);
+                String encodedMembers = encode(members);
                 dialect.insert(
                         connection,
                         LOCK_TIMEOUT,
                         "INSERT INTO " + knownTable + " (transaction_id, participant, members) VALUES (?, ?, ?)",
                         transaction.toString(),
                         participant,
-                        known);
+                        encodedMembers);
                 return true;
             });
         } catch (SQLException e) {
@@ -269,7 +270,8 @@ public final class BranchRecordStore {
                     members,
                     transaction.toString(),
                     participant));
-            awaitReplication(transaction); // The update may have changed nothing.
+            // If the update has changed nothing, its commit does not prove that the standby has the record.
+            awaitReplication(transaction);
             return true;
         } catch (SQLException e) {
             warn("Failed to add the members to a pre-commit record", transaction, e);
@@ -307,9 +309,11 @@ public final class BranchRecordStore {
      * Returns once everything that the caller has read so far is as durable as a confirmed commit (rule P14).
      *
      * <p>A primary can show a write that its synchronous standby lacks. It replicates its log in order, so the
-     * acknowledgement of any later commit covers that write. This method commits the insertion and deletion of a row.
-     * The row's key depends on the transaction, so that a retry fails on its lock instead of leaving another session
-     * waiting at the server.
+     * acknowledgement of any later commit covers that write. This method therefore commits a <i>barrier</i>, which is
+     * the insertion and deletion of a row.
+     *
+     * <p>The row's key depends on the transaction. While one barrier waits for the standby, a retry thus fails on its
+     * lock, instead of leaving another session waiting at the server.
      *
      * @throws SQLException if the database does not acknowledge the commit in time
      */
@@ -341,17 +345,25 @@ public final class BranchRecordStore {
                 + "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
         int deleted = 0;
         for (String table : List.of(branchTable.name(), knownTable)) {
-            String select = "SELECT transaction_id FROM " + table
-                    + " WHERE participant = ? AND transaction_id >= ? AND transaction_id <= ?";
-            int count;
-            do {
-                // A separate transaction, because a snapshot could make the delete conflict with another instance's.
-                List<String> ids = transactions.read(
-                        connection -> Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, horizon));
-                count = ids.isEmpty() ? 0 : transactions.run(connection -> deleteBatch(connection, table, ids));
-                deleted += count;
-            } while (count > 0);
+            deleted += deleteRange(table, first, horizon);
         }
+        return deleted;
+    }
+
+    /** Deletes the rows from the first to the last transaction ID in batches, and returns their number. */
+    private int deleteRange(String table, String first, String last) throws SQLException {
+        String select = "SELECT transaction_id FROM " + table
+                + " WHERE participant = ? AND transaction_id >= ? AND transaction_id <= ?";
+        int deleted = 0;
+        int count;
+        do {
+            // The IDs are read in a transaction of their own. If the delete shared the snapshot of that read, it could
+            // conflict with another instance's.
+            List<String> ids = transactions.read(
+                    connection -> Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, last));
+            count = ids.isEmpty() ? 0 : transactions.run(connection -> deleteBatch(connection, table, ids));
+            deleted += count;
+        } while (count > 0);
         return deleted;
     }
 

@@ -49,6 +49,8 @@ public final class DatabaseLedger implements Ledger {
     private static final String INCARNATION = "incarnation:";
     private static final String HORIZON = "horizon:";
 
+    private static final int ALL_ROWS = 0;
+
     /** The SQL states for a lost connection, a conflict, a lack of resources, a cancellation and a timeout. */
     private static final Pattern TRANSIENT_STATES = Pattern.compile("08|25|40|5[3578]|70|HYT");
 
@@ -90,7 +92,7 @@ public final class DatabaseLedger implements Ledger {
 
     /** Returns an entry of the table with this prefix, if both exist. */
     static Optional<String> valueOf(Connection connection, String prefix, String key) throws SQLException {
-        // On PostgreSQL, a missing table would end the connection's transaction.
+        // Without a savepoint, a missing table would end the connection's transaction on PostgreSQL.
         boolean canUseSavepoint =
                 !connection.getAutoCommit() && connection.getMetaData().supportsSavepoints();
         Savepoint before = canUseSavepoint ? connection.setSavepoint() : null;
@@ -153,10 +155,15 @@ public final class DatabaseLedger implements Ledger {
         return insert(key, value) ? value : get(key).orElse("");
     }
 
+    /** Ensures that the entry exists. An existing one keeps its value. */
+    private void insertIfAbsent(String key, String value) throws SQLException {
+        computeIfAbsent(key, () -> value);
+    }
+
     /** Replaces the replica marker with a random value, which no earlier copy of the database has. */
     void renewReplicaMarker() throws SQLException {
         String marker = UUID.randomUUID().toString();
-        computeIfAbsent(REPLICA_MARKER, () -> marker);
+        insertIfAbsent(REPLICA_MARKER, marker);
         String update = "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ?";
         transactions.run(connection -> Sql.execute(connection, update, marker, REPLICA_MARKER));
     }
@@ -167,7 +174,7 @@ public final class DatabaseLedger implements Ledger {
 
     private List<String> readAll(String keyPrefix) throws SQLException {
         String query = "SELECT meta_value FROM " + table + " WHERE meta_key LIKE ?";
-        return transactions.run(connection -> Sql.column(connection, 0, query, keyPrefix + "%"));
+        return transactions.run(connection -> Sql.column(connection, ALL_ROWS, query, keyPrefix + "%"));
     }
 
     /**
@@ -198,7 +205,7 @@ public final class DatabaseLedger implements Ledger {
             return true;
         }
         try {
-            computeIfAbsent(INCARNATION + incarnation, () -> incarnation);
+            insertIfAbsent(INCARNATION + incarnation, incarnation);
             incarnations.add(incarnation);
             return true;
         } catch (SQLException e) {
@@ -225,12 +232,13 @@ public final class DatabaseLedger implements Ledger {
         }
         try {
             String key = HORIZON + incarnation;
-            computeIfAbsent(key, () -> horizon);
+            insertIfAbsent(key, horizon);
             raise(key, horizon);
         } catch (SQLException e) {
             LOG.warn("Failed to persist a horizon: horizon={}", horizon, e);
             return false;
         }
+        // Another thread may have advanced further in the meantime.
         horizons.merge(incarnation, horizon, (one, other) -> one.compareTo(other) >= 0 ? one : other);
         return true;
     }

@@ -36,7 +36,10 @@ public final class TableLocator {
     private final String participant;
     private final Dialect dialect;
     private final LocalTransactions transactions;
+
+    /** Null if the engine has no search path. */
     private final @Nullable SchemaCatalog catalog;
+
     private final @Nullable String tableSchema;
     private final @Nullable String poolSchema;
     private final WarnOnce warn = new WarnOnce(LOG);
@@ -127,11 +130,16 @@ public final class TableLocator {
         if (tableSchema == null) {
             return catalog == null ? "" : search(connection, catalog);
         }
-        String prefix = prefixOf(connection, tableSchema);
+        return prefixOfDeclared(connection, tableSchema);
+    }
+
+    /** Returns the prefix of the declared schema, unless new tables there would hide those that already exist. */
+    private String prefixOfDeclared(Connection connection, String declared) throws SQLException {
+        String prefix = prefixOf(connection, declared);
         if (!hasOwnTables(connection, prefix) && hasOwnTables(connection, defaultPrefix(connection))) {
             throw new StartupRefusedException(
                     "Participant \"" + participant + "\" already has tables in the connection's schema, and none in \""
-                            + tableSchema + "\".",
+                            + declared + "\".",
                     "Remove assent.participant.table-schema, or stop all instances and move the"
                             + " assent_ tables to that schema. Another service needs another"
                             + " assent.participant.id.");
@@ -150,7 +158,8 @@ public final class TableLocator {
 
     private Candidates findCandidates(Connection connection, SchemaCatalog schemas) throws SQLException {
         boolean reliable = schemas.isSearchPathReliable(connection);
-        List<String> path = reliable || poolSchema == null ? schemas.searchPath(connection) : List.of(poolSchema);
+        // The pool's setting says more than a path that a pooler may have replaced.
+        List<String> path = !reliable && poolSchema != null ? List.of(poolSchema) : schemas.searchPath(connection);
         List<String> own = new ArrayList<>();
         List<String> unbound = new ArrayList<>();
         for (String schema : schemas.schemasWith(connection, "assent_meta")) {
@@ -165,7 +174,7 @@ public final class TableLocator {
     }
 
     /**
-     * Chooses the schema by the first row that applies.
+     * Chooses the schema by the first row that applies. Returns empty if it starts anew and the path has no schema.
      *
      * <pre>
      * Own tables    Search path  Condition             Result
@@ -189,7 +198,7 @@ public final class TableLocator {
         if (found.ownOnPath().isPresent()) {
             return found.ownOnPath();
         }
-        if (found.reliable() && !hasUnfinishedWork(connection, schemas, own)) {
+        if (found.reliable() && !hasStepsOrActions(connection, schemas, own)) {
             warnOnce(
                     "Ignoring tables with this participant ID outside the search path. Unless they"
                             + " belong to another environment, name their schema in"
@@ -224,18 +233,20 @@ public final class TableLocator {
                         + ". If they belong to another environment, set it to this environment's schema.");
     }
 
-    private static boolean hasUnfinishedWork(Connection connection, SchemaCatalog schemas, List<String> own)
+    private static boolean hasStepsOrActions(Connection connection, SchemaCatalog schemas, List<String> own)
             throws SQLException {
         for (String table : List.of("assent_saga_step", "assent_action")) {
             for (String schema : schemas.schemasWith(connection, table)) {
-                if (own.contains(schema)
-                        && Sql.number(connection, "SELECT 1 FROM " + prefixOf(connection, schema) + table + " LIMIT 1")
-                                == 1) {
+                if (own.contains(schema) && hasRows(connection, prefixOf(connection, schema) + table)) {
                     return true;
                 }
             }
         }
         return false;
+    }
+
+    private static boolean hasRows(Connection connection, String table) throws SQLException {
+        return Sql.number(connection, "SELECT 1 FROM " + table + " LIMIT 1") == 1;
     }
 
     private void warnOnce(String message, List<String> schemas) {
