@@ -103,22 +103,31 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
             OutgoingCall call, Client client, Client withoutBalancer, Request original, Request.Options options)
             throws IOException {
         while (true) {
-            HttpHeaders headers = headersOf(original.headers());
-            call.beforeSend(headers, original.body());
-            // A load balancer would take the address of a particular instance for the name of a service.
-            boolean toInstance = !call.uri().equals(call.original);
-            Request request = copy(original, toInstance ? call.uri().toString() : original.url(), headers);
-            try {
-                Response response = receive(call, (toInstance ? withoutBalancer : client).execute(request, options));
-                if (response != null) {
-                    return response;
-                }
-            } catch (IOException | RuntimeException e) {
-                if (call.onFailure(e) == ErrorHandling.PASS_ON) {
-                    throw e;
-                }
+            Response response = sendOnce(call, client, withoutBalancer, original, options);
+            if (response != null) {
+                return response;
             }
             LockSupport.parkNanos(call.pause().toNanos());
+        }
+    }
+
+    /** Returns the response for the application, or null to send the request again. */
+    private static @Nullable Response sendOnce(
+            OutgoingCall call, Client client, Client withoutBalancer, Request original, Request.Options options)
+            throws IOException {
+        HttpHeaders headers = headersOf(original.headers());
+        call.beforeSend(headers, original.body());
+        boolean toInstance = !call.uri().equals(call.original);
+        Request request = copy(original, toInstance ? call.uri().toString() : original.url(), headers);
+        // A load balancer would take the address of a particular instance for the name of a service.
+        Client sender = toInstance ? withoutBalancer : client;
+        try {
+            return receive(call, sender.execute(request, options));
+        } catch (IOException | RuntimeException e) {
+            if (call.onFailure(e) == ErrorHandling.PASS_ON) {
+                throw e;
+            }
+            return null;
         }
     }
 

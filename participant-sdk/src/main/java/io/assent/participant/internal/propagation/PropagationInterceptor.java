@@ -35,7 +35,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     /** The request attribute in which {@link RestClient} keeps the URI template. */
     private static final String TEMPLATE = RestClient.class.getName() + ".uriTemplate";
 
-    /** The headers of the request that this thread is sending in a transaction or saga, for {@link #isSameCall}. */
+    /** The headers of the request that this thread is sending in a transaction or saga. */
     private static final ThreadLocal<@Nullable HttpHeaders> SENDING = new ThreadLocal<>();
 
     private final Propagator propagator;
@@ -66,25 +66,30 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     @Override
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
-        HttpHeaders outer = SENDING.get();
-        boolean alreadyIntercepted = outer != null && isSameCall(outer, request.getHeaders());
-        if (alreadyIntercepted) {
+        if (isAlreadyIntercepted(request)) {
             return execution.execute(request, body);
         }
         String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;
         Caller caller = Caller.current();
         try (OutgoingCall call = propagator.start(
                 caller, request.getMethod().name(), request.getURI(), request.getHeaders(), template)) {
-            if (!caller.hasContext()) {
-                return send(call, request, body, execution);
-            }
-            SENDING.set(request.getHeaders());
-            // Without this, a retry on Spring 6 would skip the interceptor, and the commit could miss its branches.
-            try (RepeatableExecution repeatable = new RepeatableExecution(this, execution)) {
-                return send(call, request, body, repeatable);
-            } finally {
-                SENDING.set(outer);
-            }
+            return caller.hasContext()
+                    ? sendInContext(call, request, body, execution)
+                    : send(call, request, body, execution);
+        }
+    }
+
+    /** Sends a request in a transaction or saga so that each of its attempts passes this interceptor exactly once. */
+    private ClientHttpResponse sendInContext(
+            OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        HttpHeaders outer = SENDING.get();
+        SENDING.set(request.getHeaders());
+        // Without this, a retry on Spring 6 would skip the interceptor, and the commit could miss its branches.
+        try (RepeatableExecution repeatable = new RepeatableExecution(this, execution)) {
+            return send(call, request, body, repeatable);
+        } finally {
+            SENDING.set(outer);
         }
     }
 
@@ -93,7 +98,12 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
      * happens if a factory wraps the result of {@code RestTemplate.getRequestFactory}, which includes the interceptors.
      * The request is recognized by the headers whose values are specific to one call.
      */
-    private static boolean isSameCall(HttpHeaders outer, HttpHeaders inner) {
+    private static boolean isAlreadyIntercepted(HttpRequest request) {
+        HttpHeaders outer = SENDING.get();
+        if (outer == null) {
+            return false;
+        }
+        HttpHeaders inner = request.getHeaders();
         return Stream.of(Headers.TIMEOUT, SagaCall.HEADER)
                 .anyMatch(name -> outer.getFirst(name) != null && Objects.equals(outer.get(name), inner.get(name)));
     }
@@ -101,12 +111,15 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     /** Adds this interceptor to a template. If the application removes it, participants reject the template's calls. */
     public void addTo(RestTemplate template) {
         template.getInterceptors().add(this);
-        template.getClientHttpRequestInitializers().add(request -> {
-            if (!template.getInterceptors().contains(this)) {
-                Propagator.marksOf(Caller.current(), request.getMethod().name()).forEach(request.getHeaders()::set);
-            }
-        });
+        template.getClientHttpRequestInitializers().add(request -> markIfRemoved(template, request));
         StreamingRequests.installFactory(template, "requestFactory");
+    }
+
+    /** Marks a request as unpropagated if its template no longer has this interceptor. */
+    private void markIfRemoved(RestTemplate template, HttpRequest request) {
+        if (!template.getInterceptors().contains(this)) {
+            Propagator.marksOf(Caller.current(), request.getMethod().name()).forEach(request.getHeaders()::set);
+        }
     }
 
     /** Sends the request, and again for as long as the call asks for it. */
@@ -161,6 +174,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             OutgoingCall call, HttpRequest request, ClientHttpResponse response) throws IOException {
         if (call instanceof SagaRequest saga) {
             saga.afterSend(request.getHeaders());
+            // The client converts the body outside its interceptors, so only the observer sees a failure of that.
             request.getAttributes().put(ReadFailureObserver.CALL, saga.sagaCall());
         }
         ResponseHandling handling = call.onResponse(response.getStatusCode().value(), response.getHeaders());

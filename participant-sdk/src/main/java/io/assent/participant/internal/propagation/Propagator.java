@@ -114,14 +114,14 @@ public final class Propagator {
         if (transaction == null) {
             return callWithoutTransaction(saga, method, uri, fixedHeaders);
         }
-        TransactionContext.Scope inFlight =
-                ContextState.of(transaction).tryBeginCall(mustEndBeforeTransaction(caller, method));
+        TransactionContext.Scope inFlight = registerCall(transaction, caller, method);
         if (inFlight == null) {
             // The transaction has ended, so the request is only marked.
             fixedHeaders.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
             return callWithoutTransaction(saga, method, uri, fixedHeaders);
         }
         if (saga != null) {
+            // No step can run in a transaction, so the saga need not track the call.
             fixedHeaders.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
         }
         TransactionCall.Origin origin = new TransactionCall.Origin(transaction, caller.carried(), inFlight);
@@ -144,10 +144,14 @@ public final class Propagator {
     }
 
     /**
-     * A call that only reads, or that a circuit breaker may give up, can still be running when the transaction ends.
+     * Registers a call with its transaction, or returns null if that has ended. The transaction aborts if it ends while
+     * the call is running, because the commit could miss the call's work. A call that only reads, or that a circuit
+     * breaker may give up, is exempt from this rule.
      */
-    private static boolean mustEndBeforeTransaction(Caller caller, String method) {
-        return !SafeMethods.contains(method) && caller.carried() == null;
+    private static TransactionContext.@Nullable Scope registerCall(
+            TransactionContext transaction, Caller caller, String method) {
+        boolean mustEndFirst = !SafeMethods.contains(method) && caller.carried() == null;
+        return ContextState.of(transaction).tryBeginCall(mustEndFirst);
     }
 
     /** Returns whether the host of a URL takes part in transactions and sagas. */

@@ -54,7 +54,8 @@ final class Resend {
     private volatile boolean sentToHolder;
 
     /**
-     * The {@link Headers#RESEND} header of the last response, or empty. It has the sender's {@link CredentialDigests}.
+     * The {@link Headers#RESEND} header of the last response, or empty. The responding instance lists in it the {@link
+     * CredentialDigests} of the credentials that it has received.
      */
     private volatile String resendHeader = "";
 
@@ -75,7 +76,10 @@ final class Resend {
         return shutdownRejections.get() > IMMEDIATE_RESENDS ? RESEND_PAUSE : Duration.ZERO;
     }
 
-    /** Asks for the body of a response that may have turned the call away. */
+    /**
+     * Asks for the body of a response that may have turned the call away. Among conflicts, only the body tells whether
+     * the branch is elsewhere, or lost, which {@link TransactionCall#onProblem} handles.
+     */
     ResponseHandling onResponse(int status, HttpHeaders headers) {
         resendHeader = Objects.requireNonNullElse(headers.getFirst(Headers.RESEND), "");
         boolean shuttingDown = status == HttpStatus.SERVICE_UNAVAILABLE.value()
@@ -96,11 +100,14 @@ final class Resend {
         if (sentToHolder) {
             return ErrorHandling.PASS_ON;
         }
-        URI allowed = allowedInstance(problem, path, sent);
+        URI instance = allowedInstance(problem, path, sent);
         if (problem.type() == ProblemType.NOT_READY) {
-            return onShutdown(allowed);
+            return onShutdown(instance);
         }
-        return problem.type() == ProblemType.BRANCH_ELSEWHERE ? onBranchElsewhere(allowed) : ErrorHandling.PASS_ON;
+        if (problem.type() == ProblemType.BRANCH_ELSEWHERE) {
+            return onBranchElsewhere(instance);
+        }
+        return ErrorHandling.PASS_ON;
     }
 
     private ErrorHandling onShutdown(@Nullable URI namedFallback) {
@@ -128,7 +135,8 @@ final class Resend {
     /** Sends the request to the fallback of an instance that turned it away and has now exited. */
     ErrorHandling onConnectFailure() {
         URI other = fallback;
-        if (other == null || !uri.equals(original)) {
+        boolean alreadyRedirected = !uri.equals(original);
+        if (other == null || alreadyRedirected) {
             return ErrorHandling.PASS_ON;
         }
         uri = other;

@@ -152,6 +152,7 @@ final class TransactionCall extends OutgoingCall {
                 && HeaderValues.TRUE.equals(headers.getFirst(Headers.UNDO));
     }
 
+    /** Returns whether this service is the initiator, or its own caller has marked the request to it as required. */
     private boolean transactionNeedsThisService() {
         return context.isInitiated() || state.incoming().isRequired();
     }
@@ -165,7 +166,7 @@ final class TransactionCall extends OutgoingCall {
     synchronized ErrorHandling onFailure(Throwable failure) {
         state.outgoing().failed(new FailedCall(label(NO_RESPONSE), null, failure));
         if (ConnectFailures.isConnectFailure(failure)) {
-            return resend.onConnectFailure();
+            return resend.onConnectFailure(); // The request has not reached the service, so no work is in doubt.
         }
         switch (phase) {
             case AWAITING_RESPONSE -> onLostResponse(failure);
@@ -206,10 +207,7 @@ final class TransactionCall extends OutgoingCall {
         return !SafeMethods.contains(method);
     }
 
-    /**
-     * Counts the branches that the response lists. It counts none if the application has given up on the call, if the
-     * header is missing or malformed, or if the response belongs to another transaction.
-     */
+    /** Chooses the handler by the {@code Assent-Branch} header. Only a valid header can add branches to the commit. */
     @Override
     synchronized ResponseHandling onResponse(int status, HttpHeaders headers) {
         if (phase == Phase.ABANDONED) {
@@ -218,35 +216,104 @@ final class TransactionCall extends OutgoingCall {
         Assert.state(phase == Phase.AWAITING_RESPONSE, "A response has arrived for a call that awaits none");
         phase = Phase.RESPONDED;
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
-        boolean headerMissing = lines.isEmpty();
-        BranchField.Answer validHeader = headerMissing ? null : parseOrAbort(lines);
-        if (status >= HttpStatus.MULTIPLE_CHOICES.value()) {
-            String rejection = validHeader == null ? null : BranchField.readRejection(lines);
-            state.outgoing().failed(new FailedCall(label(String.valueOf(status)), rejection, null));
+        if (lines.isEmpty()) {
+            return onMissingHeader(status, headers);
         }
-        if (validHeader != null && isOfAnotherTransaction(validHeader)) {
-            onReplayedResponse(validHeader);
+        BranchField.Answer header;
+        try {
+            header = BranchField.readAnswer(lines);
+        } catch (MalformedBranchFieldException e) {
+            return onMalformedHeader(e, status, headers);
+        }
+        return onValidHeader(header, status, headers);
+    }
+
+    /** Counts the listed branches, unless they belong to another transaction or a circuit breaker has given up. */
+    private ResponseHandling onValidHeader(BranchField.Answer header, int status, HttpHeaders headers) {
+        if (isRedirectOrError(status)) {
+            recordFailure(status, BranchField.readRejection(headers.getOrEmpty(Headers.BRANCH)));
+        }
+        if (isOfAnotherTransaction(header)) {
+            onReplayedResponse(header);
             return ResponseHandling.PASS_ON;
         }
-        if (!offerToCircuitBreaker(validHeader, status)) {
-            state.outgoing().lostResponse(request.path());
-            return ResponseHandling.PASS_ON;
+        String writtenHost = reportsWrite(header) && isSuccess(status) ? host : null;
+        if (!offerToCircuitBreaker(writtenHost)) {
+            return discardAsLost();
         }
-        if (validHeader != null) {
-            count(validHeader, status);
-        } else if (headerMissing) {
-            onMissingHeader(status);
+        count(header, status);
+        return resend.onResponse(status, headers);
+    }
+
+    /** Aborts the transaction, because the branches that the call has used are unknown. */
+    private ResponseHandling onMalformedHeader(MalformedBranchFieldException error, int status, HttpHeaders headers) {
+        abort(
+                AbortReason.Code.INITIATOR,
+                "invalid header",
+                "The response from " + host + " has an invalid " + Headers.BRANCH + " header: " + error.getMessage());
+        if (isRedirectOrError(status)) {
+            recordFailure(status, null);
+        }
+        if (!offerToCircuitBreaker(null)) {
+            return discardAsLost();
         }
         return resend.onResponse(status, headers);
     }
 
     /**
-     * Returns false if a circuit breaker has given up on the call, whose work must then not commit. Otherwise it
-     * reports a successful write, so that the transaction aborts if the circuit breaker gives up later.
+     * Handles a response without {@code Assent-Branch}. After status 502 or 504, a gateway has lost the real response.
+     * A success on a path that used to have the header may mean that the request has lost its transaction on the way.
      */
-    private boolean offerToCircuitBreaker(BranchField.@Nullable Answer header, int status) {
-        boolean wrote = header != null && reportsWrite(header) && isSuccess(status);
-        return carried == null || carried.accepts(wrote ? host : null);
+    private ResponseHandling onMissingHeader(int status, HttpHeaders headers) {
+        if (isRedirectOrError(status)) {
+            recordFailure(status, null);
+        }
+        if (!offerToCircuitBreaker(null)) {
+            return discardAsLost();
+        }
+        if (status == HttpStatus.BAD_GATEWAY.value() || status == HttpStatus.GATEWAY_TIMEOUT.value()) {
+            state.outgoing().lostResponse(request.path());
+        } else if (isSuccess(status) && request.expectsHeader()) {
+            propagator.paths().remove(request.path());
+            abort(
+                    AbortReason.Code.BRANCH_MISMATCH,
+                    "no branch",
+                    "The response to " + request.path() + " lacks the header " + Headers.BRANCH
+                            + ", which earlier responses had. A proxy now removes headers, or a cache or another service"
+                            + " responded. If the request lost its headers, the called service may have committed its work"
+                            + " alone, so check that before you retry. Configure gateways to forward request and response"
+                            + " headers that begin with Assent-");
+        }
+        return resend.onResponse(status, headers);
+    }
+
+    /**
+     * Remembers the call as a possible cause of a later abort. This does not abort the transaction.
+     *
+     * @param rejection the reason that the called service gives in the header, or null
+     */
+    private void recordFailure(int status, @Nullable String rejection) {
+        state.outgoing().failed(new FailedCall(label(String.valueOf(status)), rejection, null));
+    }
+
+    /**
+     * Returns false if a circuit breaker has given up on the call, whose work must then not commit.
+     *
+     * @param writtenHost the host if the call has succeeded with a write, or null. If it is set, the transaction aborts
+     *     when the circuit breaker gives up later
+     */
+    private boolean offerToCircuitBreaker(@Nullable String writtenHost) {
+        return carried == null || carried.accepts(writtenHost);
+    }
+
+    /** Treats a response that the application no longer awaits as lost: it is not counted, and causes no resend. */
+    private ResponseHandling discardAsLost() {
+        state.outgoing().lostResponse(request.path());
+        return ResponseHandling.PASS_ON;
+    }
+
+    private static boolean isRedirectOrError(int status) {
+        return status >= HttpStatus.MULTIPLE_CHOICES.value();
     }
 
     private static boolean isSuccess(int status) {
@@ -297,7 +364,8 @@ final class TransactionCall extends OutgoingCall {
      */
     private void abortIfStatusContradictsUndo(BranchField.Answer header, int status) {
         boolean failed = HttpStatusCode.valueOf(status).isError();
-        boolean ignoredUndo = request.optional() && reportsWork(header) && mayWrite() && header.optional() == null;
+        boolean silentAboutUndo = header.optional() == null;
+        boolean ignoredUndo = request.optional() && reportsWork(header) && mayWrite() && silentAboutUndo;
         if (failed && ignoredUndo) {
             abort(
                     AbortReason.Code.INITIATOR,
@@ -322,19 +390,6 @@ final class TransactionCall extends OutgoingCall {
                         refusal.branch(),
                         refusal.message() + ". To continue after a failed call, mark it with OptionalCall")
                 : refusal;
-    }
-
-    /** Parses the header. If it is malformed, aborts the transaction and returns null. */
-    private BranchField.@Nullable Answer parseOrAbort(List<String> lines) {
-        try {
-            return BranchField.readAnswer(lines);
-        } catch (MalformedBranchFieldException e) {
-            abort(
-                    AbortReason.Code.INITIATOR,
-                    "invalid header",
-                    "The response from " + host + " has an invalid " + Headers.BRANCH + " header: " + e.getMessage());
-            return null;
-        }
     }
 
     private boolean isOfAnotherTransaction(BranchField.Answer header) {
@@ -364,26 +419,6 @@ final class TransactionCall extends OutgoingCall {
             propagator.paths().remove(request.path());
         } else if (mayWrite() && reportsWork(header)) {
             propagator.paths().add(request.path());
-        }
-    }
-
-    /**
-     * Handles a response without {@code Assent-Branch}. After status 502 or 504, a gateway has lost the real response.
-     * A success on a path that used to have the header may mean that the request has lost its transaction on the way.
-     */
-    private void onMissingHeader(int status) {
-        if (status == HttpStatus.BAD_GATEWAY.value() || status == HttpStatus.GATEWAY_TIMEOUT.value()) {
-            state.outgoing().lostResponse(request.path());
-        } else if (isSuccess(status) && request.expectsHeader()) {
-            propagator.paths().remove(request.path());
-            abort(
-                    AbortReason.Code.BRANCH_MISMATCH,
-                    "no branch",
-                    "The response to " + request.path() + " lacks the header " + Headers.BRANCH
-                            + ", which earlier responses had. A proxy now removes headers, or a cache or another service"
-                            + " responded. If the request lost its headers, the called service may have committed its work"
-                            + " alone, so check that before you retry. Configure gateways to forward request and response"
-                            + " headers that begin with Assent-");
         }
     }
 

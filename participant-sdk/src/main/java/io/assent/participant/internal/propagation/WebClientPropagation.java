@@ -26,6 +26,7 @@ import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * Propagates the current transaction and saga in calls of a {@code WebClient}. It only adapts that client to an {@link
@@ -52,29 +53,39 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         if (!caller.hasContext()) {
             return publisher;
         }
-        Function<Context, Context> context = outer -> SubscriptionTask.withSaga(
-                caller.transaction() == null ? outer : outer.put(Caller.class, caller), caller.saga());
+        Function<Context, Context> addCaller = context -> withCaller(context, caller);
         return switch (publisher) {
-            case Mono<Object> mono -> mono.contextWrite(context);
-            case Flux<Object> flux -> flux.contextWrite(context);
+            case Mono<Object> mono -> mono.contextWrite(addCaller);
+            case Flux<Object> flux -> flux.contextWrite(addCaller);
             default -> publisher;
         };
     }
 
+    /** Stores the caller's transaction and saga. The saga has its own entry, which {@link SubscriptionTask} shares. */
+    private static Context withCaller(Context context, Caller caller) {
+        Context withTransaction = caller.transaction() == null ? context : context.put(Caller.class, caller);
+        return SubscriptionTask.withSaga(withTransaction, caller.saga());
+    }
+
+    /** Reads the entries of {@link #withCaller}. For a missing one, it uses the current thread's value. */
+    private static Caller callerOf(ContextView context) {
+        Caller subscriber = context.<Caller>getOrEmpty(Caller.class).orElseGet(Caller::current);
+        SagaContext saga = context.getOrDefault(SagaContext.class, SagaContext.current());
+        return new Caller(subscriber.transaction(), subscriber.carried(), saga);
+    }
+
     @Override
     public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
-        return Mono.deferContextual(reactor -> {
-            Caller subscriber = reactor.<Caller>getOrEmpty(Caller.class).orElseGet(Caller::current);
-            TransactionContext transaction = subscriber.transaction();
-            SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
+        return Mono.deferContextual(context -> {
+            Caller caller = callerOf(context);
             OutgoingCall call = propagator.start(
-                    new Caller(transaction, subscriber.carried(), saga),
+                    caller,
                     request.method().name(),
                     request.url(),
                     request.headers(),
                     request.attribute(TEMPLATE).map(String::valueOf).orElse(null));
             Mono<ClientResponse> response = send(call, request, next);
-            if (wouldBlockEventLoop(transaction)) {
+            if (wouldBlockEventLoop(caller.transaction())) {
                 response = response.subscribeOn(Schedulers.boundedElastic());
             }
             // Unlike doFinally, these run before the subscriber continues, which may retry the call or commit.
@@ -164,12 +175,12 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
      * A cancellation is a failure only before the first buffer, because Spring skips a body by cancelling after that.
      */
     private static Flux<DataBuffer> reportingFailure(Flux<DataBuffer> body, Runnable onFailure) {
-        AtomicBoolean received = new AtomicBoolean();
-        return body.doOnNext(buffer -> received.set(true))
+        AtomicBoolean mayCancel = new AtomicBoolean();
+        return body.doOnNext(buffer -> mayCancel.set(true))
                 .doOnError(failure -> onFailure.run())
-                .doOnComplete(() -> received.set(true))
+                .doOnComplete(() -> mayCancel.set(true))
                 .doOnCancel(() -> {
-                    if (!received.get()) {
+                    if (!mayCancel.get()) {
                         onFailure.run();
                     }
                 });

@@ -91,8 +91,11 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     }
 
     /**
-     * Returns the future of a new stage, after recording that it depends on the stage's own work and on that of the
-     * source. It has already inherited the tasks of this future from {@link #newIncompleteFuture}.
+     * Adds the stage's own work and that of its source to the tasks of a new stage's future, so that giving up on that
+     * future abandons them too. It has already inherited the tasks of this future from {@link #newIncompleteFuture}.
+     *
+     * @param source the other future if the stage waits for two, and otherwise this one
+     * @return {@code result}
      */
     private static <U> CompletableFuture<U> dependingOn(
             CompletableFuture<U> result, Handoff stage, CompletionStage<?> source) {
