@@ -30,6 +30,14 @@ final class BatchChannel {
     /** The idle time after which a thread ends. */
     private static final long IDLE_SECONDS = 10;
 
+    /** A request that has been queued or sent. */
+    @FunctionalInterface
+    private interface Submission {
+
+        /** Gives up on the response: withdraws a queued request, or closes the connection of one that was posted. */
+        void abandon();
+    }
+
     private final CoordinatorHttp http;
     private final URI url;
     private final BatchSupport support;
@@ -82,11 +90,11 @@ final class BatchChannel {
     private Optional<BatchAnswer> sendBatched(BatchRequest.Item item, Duration timeout) {
         PendingRequest pending = new PendingRequest(item, new CompletableFuture<>());
         Deadline until = Deadline.in(timeout);
-        Runnable abandon = enqueue(pending);
+        Submission submission = enqueue(pending);
         try {
             return await(pending.response(), until);
         } catch (NoResponseException e) {
-            abandon.run();
+            submission.abandon();
             throw e;
         }
     }
@@ -97,9 +105,10 @@ final class BatchChannel {
      */
     private Optional<BatchAnswer> sendWithInlineCommit(
             BatchRequest.Item item, LocalParticipants.InlineCommit inline, boolean concurrent, Duration timeout) {
-        PendingRequest pending = new PendingRequest(withOffer(item, inline), new CompletableFuture<>());
+        BatchRequest.Item offer = BatchItems.withInlineCommit(item, inline.participant());
+        PendingRequest pending = new PendingRequest(offer, new CompletableFuture<>());
         Deadline until = Deadline.in(timeout);
-        Runnable abandon = concurrent ? enqueue(pending) : post(List.of(pending), acknowledgements.take());
+        Submission submission = concurrent ? enqueue(pending) : post(List.of(pending), acknowledgements.take());
         try {
             await(CompletableFuture.anyOf(pending.interim(), pending.response()), until);
             boolean toldToCommit = pending.interim().isDone();
@@ -108,7 +117,7 @@ final class BatchChannel {
             }
             return await(pending.response(), until);
         } catch (NoResponseException e) {
-            abandon.run();
+            submission.abandon();
             throw e;
         }
     }
@@ -117,47 +126,42 @@ final class BatchChannel {
         return CoordinatorHttp.await(line, until.left(), url.toString());
     }
 
-    private static BatchRequest.Item withOffer(BatchRequest.Item item, LocalParticipants.InlineCommit inline) {
-        return new BatchRequest.Item(
-                item.transaction(),
-                null,
-                null,
-                item.commit(),
-                null,
-                new BatchRequest.LocalBranch(inline.participant(), true));
-    }
-
-    /** Queues a request for the next batch, and returns the action that abandons it. */
-    private Runnable enqueue(PendingRequest pending) {
-        if (collector.add(pending)) {
+    /** Queues a request for the next batch. */
+    private Submission enqueue(PendingRequest pending) {
+        boolean needsSender = collector.add(pending);
+        if (needsSender) {
             threads.execute(this::sendCollected);
         }
         return () -> collector.withdraw(pending);
     }
 
-    /** Commits the local branch and acknowledges that. Returns false if the branch has not confirmed its commit. */
+    /** Commits the local branch and queues its acknowledgement. Returns false if the branch has not confirmed it. */
     private boolean commitAndAcknowledge(LocalParticipants.InlineCommit inline, PendingRequest pending) {
         if (!inline.commit(pending.interim().join().horizon())) {
             return false;
         }
-        if (acknowledgements.add(new Acknowledgement(pending.item().transaction(), inline.participant()))) {
-            scheduleAcknowledgements(PendingAcknowledgements.MAX_DELAY);
+        boolean needsTimer =
+                acknowledgements.add(new Acknowledgement(pending.item().transaction(), inline.participant()));
+        if (needsTimer) {
+            setAcknowledgementTimer(PendingAcknowledgements.MAX_DELAY);
         }
         return true;
     }
 
-    private void scheduleAcknowledgements(Duration delay) {
-        var unused = threads.schedule(this::sendOverdueAcknowledgements, delay.toNanos(), TimeUnit.NANOSECONDS);
+    private void setAcknowledgementTimer(Duration delay) {
+        var unused = threads.schedule(this::onAcknowledgementTimer, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private void sendOverdueAcknowledgements() {
+    /** Sends the acknowledgements that no batch has taken in time. The timer repeats until it finds none waiting. */
+    private void onAcknowledgementTimer() {
         Duration left = acknowledgements.timeLeft();
-        if (left != null) {
-            if (!left.isPositive()) {
-                sendAcknowledgements();
-            }
-            scheduleAcknowledgements(left);
+        if (left == null) {
+            return; // The next acknowledgement starts the timer again.
         }
+        if (!left.isPositive()) {
+            sendAcknowledgements();
+        }
+        setAcknowledgementTimer(left); // After sending, it fires at once, and finds any that did not fit the request.
     }
 
     /** Sends the waiting acknowledgements, if there are any, in a request of their own. */
@@ -177,12 +181,8 @@ final class BatchChannel {
         }
     }
 
-    /**
-     * Sends a batch and waits for the headers of its response. A failure is passed to the requests.
-     *
-     * @return the action that closes the connection unless the response has ended
-     */
-    private Runnable post(List<PendingRequest> requests, List<@Nullable Acknowledgement> acknowledged) {
+    /** Sends a batch and waits for the headers of its response. A failure is passed to the requests. */
+    private Submission post(List<PendingRequest> requests, List<@Nullable Acknowledgement> acknowledged) {
         BatchReader reader = new BatchReader(requests);
         try {
             BatchRequest batch = new BatchRequest(
@@ -200,7 +200,7 @@ final class BatchChannel {
             return () -> body.cancel(false);
         } catch (RuntimeException e) {
             reader.end(e instanceof NoResponseException ? e.getCause() : e);
-            return () -> {};
+            return () -> {}; // There is no connection to close.
         }
     }
 }

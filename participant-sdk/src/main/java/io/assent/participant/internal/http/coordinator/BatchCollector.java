@@ -33,10 +33,13 @@ final class BatchCollector {
 
     static final int MAX_SENDERS = 4;
 
-    /** A further sender is allowed for each such part of the round trip. */
+    /** One more sender is allowed for each multiple of this time that a round trip takes. */
     private static final long ROUND_TRIP_PER_SENDER_NANOS = Duration.ofMillis(1).toNanos();
 
     private static final long MAX_LINGER_NANOS = Duration.ofMillis(10).toNanos();
+
+    /** Each new latency moves {@link #lingerNanos} by their difference divided by this number. */
+    private static final int LINGER_SMOOTHING = 8;
 
     private final AtomicInteger callers = new AtomicInteger();
 
@@ -45,13 +48,20 @@ final class BatchCollector {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition filled = lock.newCondition();
-    private final Queue<PendingRequest> completions = new ArrayDeque<>();
+
+    /** The queued enlist, commit and abort requests, whose transactions hold locks. */
+    private final Queue<PendingRequest> urgent = new ArrayDeque<>();
+
     private final Queue<PendingRequest> begins = new ArrayDeque<>();
     private int senders;
 
-    /** Whether a sender is about to take the queued requests. */
+    /**
+     * Whether a sender is starting or lingering. It will take the queued requests, so a new request needs no further
+     * sender.
+     */
     private boolean collecting;
 
+    /** The longest that a sender waits for a batch to fill: a moving average of the latency of recent batches. */
     private long lingerNanos;
 
     /** The shortest round trip so far, which measures the network and not the load, or zero before the first. */
@@ -111,8 +121,8 @@ final class BatchCollector {
     }
 
     /**
-     * Returns the next batch, with begin requests last because the others hold locks. The sender must stop after an
-     * empty batch.
+     * Waits briefly for the next batch to fill, and removes it from the queues, with begin requests last. After an
+     * empty batch, the sender is no longer counted and must stop.
      */
     List<PendingRequest> next() {
         lock.lock();
@@ -122,7 +132,7 @@ final class BatchCollector {
             collecting = false;
             List<PendingRequest> batch = new ArrayList<>();
             while (batch.size() < BatchRequest.MAX_SIZE && size() > 0) {
-                batch.add(completions.isEmpty() ? begins.remove() : completions.remove());
+                batch.add(urgent.isEmpty() ? begins.remove() : urgent.remove());
             }
             if (batch.isEmpty()) {
                 senders--;
@@ -139,7 +149,7 @@ final class BatchCollector {
     void recordLatency(long nanos) {
         lock.lock();
         try {
-            lingerNanos += (Math.min(nanos, MAX_LINGER_NANOS) - lingerNanos) / 8;
+            lingerNanos += (Math.min(nanos, MAX_LINGER_NANOS) - lingerNanos) / LINGER_SMOOTHING;
         } finally {
             lock.unlock();
         }
@@ -170,10 +180,10 @@ final class BatchCollector {
     }
 
     private int size() {
-        return completions.size() + begins.size();
+        return urgent.size() + begins.size();
     }
 
     private Queue<PendingRequest> queueOf(PendingRequest request) {
-        return request.item().begin() == null ? completions : begins;
+        return request.item().begin() == null ? urgent : begins;
     }
 }

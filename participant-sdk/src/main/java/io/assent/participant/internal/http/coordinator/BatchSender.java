@@ -82,7 +82,7 @@ final class BatchSender {
             return new Response<>(body, CoordinatorHttp.url(response.leader()));
         }
         if (response.problem() != null) {
-            throw CoordinatorHttp.toException(
+            throw ReceivedResponse.toException(
                     HttpMethod.POST, URI.create(url), response.problem(), response.retryAfter());
         }
         throw new NoResponseException(url + ": empty response", Duration.ZERO, null);

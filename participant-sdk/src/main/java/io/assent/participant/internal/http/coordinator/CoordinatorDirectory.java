@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -80,7 +81,7 @@ final class CoordinatorDirectory {
      * request's deadline.
      */
     List<URI> inOrder(int group) {
-        Set<URI> order = new LinkedHashSet<>();
+        SequencedSet<URI> order = new LinkedHashSet<>();
         URI leader = leaders.get(group);
         if (leader != null) {
             order.add(leader);
@@ -90,8 +91,8 @@ final class CoordinatorDirectory {
         order.addAll(configured.subList(0, first));
         order.addAll(discovered);
         for (URI coordinator : unreachable) {
-            if (!coordinator.equals(leader) && order.remove(coordinator)) {
-                order.add(coordinator);
+            if (!coordinator.equals(leader) && order.contains(coordinator)) {
+                order.addLast(coordinator); // Moves it to the end.
             }
         }
         return new ArrayList<>(order);

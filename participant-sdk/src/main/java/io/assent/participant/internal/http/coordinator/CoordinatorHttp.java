@@ -9,10 +9,7 @@ import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.WireJson;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
-import io.assent.protocol.api.ProblemType;
-import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
-import io.assent.transport.ProxyPages;
 import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.URI;
@@ -31,14 +28,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
-import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
-import org.springframework.util.StringUtils;
-import tools.jackson.core.JacksonException;
 
 /**
  * Sends a single request to one coordinator, and never retries. The result is a {@link Response}, a {@link
- * CoordinatorRefusedException} for a final rejection, or a {@link NoResponseException} if a retry may succeed.
+ * CoordinatorRefusedException} for a final rejection, or a {@link NoResponseException} if a retry may succeed. {@link
+ * ReceivedResponse} decides which of these a response is.
  *
  * @param plain the client for {@code http} URLs
  * @param secure the client for {@code https} URLs
@@ -48,8 +43,6 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
 
     /** The additional time allowed for the body of a response, beyond the request timeout. */
     private static final Duration BODY_GRACE_PERIOD = Duration.ofMillis(500);
-
-    private static final int MAX_QUOTED_LENGTH = 500;
 
     /**
      * A final response.
@@ -121,7 +114,7 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
         byte[] json = body == null ? null : WireJson.MAPPER.writeValueAsBytes(body);
-        return read(exchange(request(method, url, json)), type);
+        return exchange(request(method, url, json)).readJson(type);
     }
 
     <T> Response<T> get(URI node, String path, Class<T> type) {
@@ -130,9 +123,9 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
 
     /** Sends a begin request with an idempotency key once. */
     Response<CoordinatorClient.KeyedBegin> begin(URI url, BeginRequest body, String key) {
-        Received received = exchange(request(HttpMethod.POST, url, WireJson.MAPPER.writeValueAsBytes(body))
+        ReceivedResponse received = exchange(request(HttpMethod.POST, url, WireJson.MAPPER.writeValueAsBytes(body))
                 .header(Headers.IDEMPOTENCY_KEY, key));
-        Response<TransactionView> begun = read(received, TransactionView.class);
+        Response<TransactionView> begun = received.readJson(TransactionView.class);
         boolean created = received.head().statusCode() == HttpStatus.CREATED.value();
         return begun.withBody(new CoordinatorClient.KeyedBegin(begun.body(), created));
     }
@@ -145,45 +138,17 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
     Response<TextRequests.Reply> sendForText(HttpMethod method, URI url, Map<String, String> headers) {
         HttpRequest.Builder request = request(method, url, null);
         headers.forEach(request::header);
-        Received received = exchange(request);
-        HttpResponse<?> head = received.head();
-        int status = head.statusCode();
-        if (ProxyPages.isProxyPage(status, header(head, HttpHeaders.CONTENT_TYPE), received.body())) {
-            throw new NoResponseException(url.getAuthority() + ": " + ProxyPages.describe(status), Duration.ZERO, null);
-        }
-        String text =
-                received.isProblem() ? String.valueOf(readProblem(received).detail()) : received.body();
-        if (isTransient(status)) {
-            throw new NoResponseException(
-                    url.getAuthority() + ": status " + status + ", " + StringUtils.truncate(text, MAX_QUOTED_LENGTH),
-                    parseRetryAfter(header(head, HttpHeaders.RETRY_AFTER)),
-                    null);
-        }
-        return new Response<>(
-                new TextRequests.Reply(status, text, received.isProblem()), url(header(head, Headers.LEADER)));
-    }
-
-    private static boolean isTransient(int status) {
-        return (HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
-                || status == HttpStatus.TOO_MANY_REQUESTS.value();
-    }
-
-    /** A complete response that has not been interpreted yet. {@code head} has its status and headers. */
-    private record Received(HttpResponse<?> head, String body) {
-
-        boolean isProblem() {
-            return WireJson.isProblem(header(head, HttpHeaders.CONTENT_TYPE));
-        }
+        return exchange(request).readText(url);
     }
 
     /** Sends the request, and waits for the whole response. */
-    private Received exchange(HttpRequest.Builder request) {
+    private ReceivedResponse exchange(HttpRequest.Builder request) {
         Deadline until = Deadline.in(requestTimeout.plus(BODY_GRACE_PERIOD));
         HttpResponse<CompletableFuture<byte[]>> response =
                 sendAndAwaitHeaders(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         try {
             byte[] body = await(response.body(), until.left(), response.uri().toString());
-            return new Received(response, new String(body, UTF_8));
+            return new ReceivedResponse(response, new String(body, UTF_8));
         } finally {
             response.body().cancel(false); // Closes the connection if the body is still incomplete.
         }
@@ -229,84 +194,12 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         return new NoResponseException(url + ": the thread was interrupted", Duration.ZERO, cause);
     }
 
-    /** Returns the JSON body of a successful response, and throws for any other. */
-    private static <T> Response<T> read(Received received, Class<T> type) {
-        HttpResponse<?> response = received.head();
-        if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
-            throw toException(
-                    HttpMethod.valueOf(response.request().method()),
-                    response.uri(),
-                    readProblem(received),
-                    header(response, HttpHeaders.RETRY_AFTER));
-        }
-        T body = parseJson(received, type);
-        if (body == null) {
-            throw new NoResponseException(response.uri() + ": empty response", Duration.ZERO, null);
-        }
-        return new Response<>(body, url(header(response, Headers.LEADER)));
-    }
-
-    private static <T> @Nullable T parseJson(Received received, Class<T> type) {
-        try {
-            return received.body().isEmpty() ? null : WireJson.MAPPER.readValue(received.body(), type);
-        } catch (JacksonException e) {
-            throw new NoResponseException(received.head().uri() + ": unreadable response", Duration.ZERO, e);
-        }
-    }
-
-    private static @Nullable String header(HttpResponse<?> response, String name) {
-        return response.headers().firstValue(name).orElse(null);
-    }
-
-    /**
-     * Translates a problem response into an exception.
-     *
-     * @param retryAfter the response's retry delay in seconds, or null
-     * @return a {@link CoordinatorRefusedException} if the rejection is permanent, otherwise a
-     *     {@link NoResponseException}
-     */
-    static RuntimeException toException(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
-        ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
-        String message = url + ": status " + problem.status() + ", " + problem.detail();
-        if (type == ProblemType.OVERLOADED) {
-            return NoResponseException.overloaded(message, parseRetryAfter(retryAfter));
-        }
-        // Without a known type, a 4xx status may come from a proxy or a wrong address, so another node may still serve
-        // the request.
-        boolean finalRejection =
-                type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError();
-        return finalRejection
-                ? new CoordinatorRefusedException(method + " " + url.getPath(), problem.status(), problem)
-                : new NoResponseException(message, parseRetryAfter(retryAfter), null);
-    }
-
-    /** Returns the problem details of an error response, or a substitute if it has none. */
-    private static ProblemView readProblem(Received received) {
-        HttpResponse<?> response = received.head();
-        if (received.isProblem()) {
-            ProblemView problem = parseJson(received, ProblemView.class);
-            if (problem != null && problem.type() != null) {
-                return problem;
-            }
-        }
-        String detail = "the response is not from Assent. Check that this is the base URL of a coordinator";
-        return ProblemView.blank(response.statusCode(), "Status " + response.statusCode(), detail, null);
-    }
-
     /** Parses a URL reported by a coordinator. Returns empty if it is absent or malformed. */
     static Optional<URI> url(@Nullable String text) {
         try {
             return text == null ? Optional.empty() : Optional.of(URI.create(text.trim()));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
-        }
-    }
-
-    private static Duration parseRetryAfter(@Nullable String seconds) {
-        try {
-            return seconds == null ? Duration.ZERO : Duration.ofSeconds(Integer.parseUnsignedInt(seconds.trim()));
-        } catch (NumberFormatException e) {
-            return Duration.ZERO;
         }
     }
 }

@@ -71,15 +71,18 @@ final class IdLeases {
         if (now - suspendedUntil < 0) {
             return Optional.empty();
         }
-        Kind kind = kinds.get(request);
-        if (kind == null) {
-            kinds.values().removeIf(other -> other.pool.isIdle(now));
-            if (kinds.size() >= MAX_KINDS) {
-                return Optional.empty();
-            }
-            kind = kinds.computeIfAbsent(request, key -> new Kind(key, now));
+        Kind kind = findOrAddKind(request, now);
+        return kind == null ? Optional.empty() : kind.take(now);
+    }
+
+    /** Returns the request's kind, or null if it is new and there is no room even after removing the idle kinds. */
+    private @Nullable Kind findOrAddKind(BeginRequest request, long now) {
+        Kind known = kinds.get(request);
+        if (known != null) {
+            return known;
         }
-        return kind.take(now);
+        kinds.values().removeIf(other -> other.pool.isIdle(now));
+        return kinds.size() >= MAX_KINDS ? null : kinds.computeIfAbsent(request, key -> new Kind(key, now));
     }
 
     /**
@@ -100,7 +103,7 @@ final class IdLeases {
         suspendedUntil = clock.getAsLong() + LeaseRequest.DURATION.toNanos();
     }
 
-    /** Stops leasing, and waits a limited time until the unused IDs have been released. */
+    /** Stops leasing, and waits a limited time for the threads, which notice that, release the unused IDs, and end. */
     void close() {
         closed = true;
         Deadline until = Deadline.in(CLOSE_TIMEOUT);
@@ -135,18 +138,27 @@ final class IdLeases {
         Optional<TransactionId> take(long now) {
             Optional<TransactionId> id = pool.take(now);
             if (shortfall(now) > 0) {
-                if (running.compareAndSet(false, true)) {
-                    thread = BackgroundThreads.start("assent-leases", this::maintain);
-                } else {
-                    LockSupport.unpark(thread);
-                }
+                startOrWakeThread();
             }
             return id;
         }
 
+        private void startOrWakeThread() {
+            if (running.compareAndSet(false, true)) {
+                thread = BackgroundThreads.start("assent-leases", this::maintain);
+            } else {
+                LockSupport.unpark(thread);
+            }
+        }
+
         /** Returns how many IDs to lease now. */
         private int shortfall(long now) {
-            return closed || now - pausedUntil < 0 ? 0 : pool.shortfall(now);
+            boolean paused = now - pausedUntil < 0;
+            return closed || paused ? 0 : pool.shortfall(now);
+        }
+
+        private boolean needsRefill() {
+            return shortfall(clock.getAsLong()) > 0;
         }
 
         private void maintain() {
@@ -155,10 +167,10 @@ final class IdLeases {
                     refill();
                     releaseExpired();
                     // A wake-up can get lost while this thread waits for a response, so it checks before it parks.
-                    if (shortfall(clock.getAsLong()) == 0) {
+                    if (!needsRefill()) {
                         LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
                     }
-                } while (!pool.isEmpty() || shortfall(clock.getAsLong()) > 0);
+                } while (!pool.isEmpty() || needsRefill());
             } finally {
                 running.set(false);
             }

@@ -15,7 +15,6 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.AbortRequest;
-import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.CommitBranch;
 import io.assent.protocol.api.CommitRequest;
@@ -59,14 +58,14 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
             CommitRequest request =
                     new CommitRequest(commitBranches, null, commitWait(until).toString());
             try {
-                return requireDecided(batches.send(
-                        node, new BatchRequest.Item(transaction.toString(), null, null, request, null), inline));
+                return requireDecided(batches.send(node, BatchItems.commit(transaction, request), inline));
             } catch (CoordinatorRefusedException e) {
                 throw translateRejectedCommit(transaction, e);
             }
         });
         if (awaitsAcknowledgements(committed)) {
-            warnOfWaitingBranches(committed, inline != null && inline.isAcknowledged() ? inline.participant() : null);
+            String committedInline = inline != null && inline.isAcknowledged() ? inline.participant() : null;
+            warnOfWaitingBranches(committed, committedInline);
         }
         return committed;
     }
@@ -157,7 +156,8 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
 
     Outcome abortAsVictim(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         try {
-            return sendAbort(transaction, new AbortRequest(shorten(message), commitBranches(branches), true), until);
+            AbortRequest request = new AbortRequest(shorten(message), commitBranches(branches), /* deadlock= */ true);
+            return sendAbort(transaction, request, until);
         } catch (CoordinatorRefusedException e) {
             return abort(transaction, message, branches, until);
         }
@@ -171,8 +171,7 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
     private Outcome sendAbort(TransactionId transaction, AbortRequest request, Deadline until) {
         return callOrThrowUnknown(transaction, until, node -> {
             try {
-                return requireDecided(batches.send(
-                                node, new BatchRequest.Item(transaction.toString(), null, null, null, request)))
+                return requireDecided(batches.send(node, BatchItems.abort(transaction, request)))
                         .withBody(Outcome.ABORTED);
             } catch (CoordinatorRefusedException e) {
                 ProblemType type = e.type().orElse(null);

@@ -101,6 +101,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         this.leases = new IdLeases(new LeaseRequests(router, http), System::nanoTime);
     }
 
+    /** Runs when the router cannot connect to a node. The router is created before the leases, which need it. */
     private void suspendLeases() {
         leases.suspend();
     }
@@ -154,7 +155,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 "begin a transaction",
                 ANY_GROUP,
                 Limits.whileReachable(until),
-                node -> batches.send(node, new BatchRequest.Item(null, null, request, null, null)));
+                node -> batches.send(node, BatchItems.begin(request)));
         return TransactionId.parse(begun.id());
     }
 
@@ -310,14 +311,14 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      * @throws CoordinatorUnavailableException if no coordinator confirmed this in time
      */
     public void requireLeaders(Deadline until) {
-        router.callOrThrowUnavailable(
-                "report a leader for every group", ANY_GROUP, new Limits(until, Duration.ZERO), node -> {
-                    Response<ClusterView> response = router.readCluster(node);
-                    if (response.body().groups().stream().anyMatch(group -> group.leader() == null)) {
-                        throw new NoResponseException(node + ": a group has no leader", Duration.ZERO, null);
-                    }
-                    return response;
-                });
+        Limits giveUpIfAllUnreachable = new Limits(until, /* unreachableTimeout= */ Duration.ZERO);
+        router.callOrThrowUnavailable("report a leader for every group", ANY_GROUP, giveUpIfAllUnreachable, node -> {
+            Response<ClusterView> response = router.readCluster(node);
+            if (response.body().groups().stream().anyMatch(group -> group.leader() == null)) {
+                throw new NoResponseException(node + ": a group has no leader", Duration.ZERO, null);
+            }
+            return response;
+        });
     }
 
     /**

@@ -124,7 +124,7 @@ public final class CoordinatorKeys {
                 : Stream.of(header.split(" ")).limit(MAX_SIGNATURES).toList();
         String cause = "it has no " + Headers.ENDPOINT_SIGNATURE + " header";
         for (String signature : signatures) {
-            String failure = whyInvalid(signature, form, this::fetchIfUnknown);
+            String failure = whyInvalid(signature, form, this::findOrFetchKey);
             if (failure == null) {
                 return true;
             }
@@ -144,19 +144,24 @@ public final class CoordinatorKeys {
     boolean isSigned(String bound) {
         return Stream.of(bound.split(" "))
                 .limit(MAX_SIGNATURES)
-                .anyMatch(signature -> whyInvalid(signature, Form.BOUND, this::fetchLaterIfUnknown) == null);
+                .anyMatch(signature -> whyInvalid(signature, Form.BOUND, this::findKeyOrFetchLater) == null);
     }
 
     /** Returns the key if it is known, and never waits. */
-    private @Nullable Key fetchLaterIfUnknown(String id) {
+    private @Nullable Key findKeyOrFetchLater(String id) {
         Key known = keys.get(id);
         if (known == null && nextFetch.isOver() && !fetchLock.isLocked()) {
-            BackgroundThreads.start("assent-keys", () -> fetchIfUnknown(id));
+            BackgroundThreads.start("assent-keys", () -> findOrFetchKey(id));
         }
         return known;
     }
 
-    /** Returns the cause for the log if the signature is invalid, or null if it is valid. */
+    /**
+     * Checks one signature, and remembers it if it is valid.
+     *
+     * @param keyById returns the key or null, and decides whether the check waits for the fetch of an unknown key
+     * @return the cause for the log if the signature is invalid, or null if it is valid
+     */
     private @Nullable String whyInvalid(String text, Form form, Function<String, @Nullable Key> keyById) {
         long now = clock.instant().getEpochSecond();
         if (form == Form.BOUND && verifiedBound.getOrDefault(text, -1L) >= now) {
@@ -176,12 +181,16 @@ public final class CoordinatorKeys {
         }
         String failure = form == Form.BOUND ? whyInvalidAsBound(signature, key) : whyInvalidAsUnbound(signature, key);
         if (failure == null) {
-            rememberValid(text, form, signature.until());
+            rememberValid(text, form, key, signature.until());
         }
         return failure;
     }
 
-    private void rememberValid(String text, Form form, long until) {
+    /** Caches a valid signature. After a bound one, the unbound signatures of the same key are rejected. */
+    private void rememberValid(String text, Form form, Key key, long until) {
+        if (form == Form.BOUND) {
+            key.ownerSendsBound().set(true);
+        }
         Map<String, Long> verified = form == Form.BOUND ? verifiedBound : verifiedUnbound;
         if (verified.size() >= MAX_CACHED_SIGNATURES) {
             verified.clear();
@@ -195,7 +204,6 @@ public final class CoordinatorKeys {
             return "its signature is not for " + participant + " at " + String.join(" or ", own) + ". If coordinators"
                     + " also reach this instance under another URL, add that to assent.participant.aliases";
         }
-        key.ownerSendsBound().set(true);
         return null;
     }
 
@@ -210,7 +218,7 @@ public final class CoordinatorKeys {
     }
 
     /** Returns the key, or null if it is still unknown after a fetch, or if no fetch is due. */
-    private @Nullable Key fetchIfUnknown(String id) {
+    private @Nullable Key findOrFetchKey(String id) {
         Key known = keys.get(id);
         if (known != null) {
             return known;
@@ -232,6 +240,7 @@ public final class CoordinatorKeys {
             Map<String, Key> fetched = new HashMap<>();
             for (KeysView.Key view :
                     coordinators.keys(Deadline.in(FETCH_TIMEOUT)).keys()) {
+                // A known key is kept, because the list may not say that its owner sends bound signatures.
                 Key key = keys.getOrDefault(view.id(), new Key(decode(view), new AtomicBoolean()));
                 if (Boolean.TRUE.equals(view.bindsEndpoint())) {
                     key.ownerSendsBound().set(true);
