@@ -94,9 +94,7 @@ public final class SpringTransactions {
     public @Nullable TransactionAttribute declared(MethodInvocation invocation) {
         Class<?> type = targetClass(invocation);
         Method method = invocation.getMethod();
-        Object proxy = invocation instanceof ProxyMethodInvocation proxied ? proxied.getProxy() : null;
-        Stream<TransactionAttributeSource> ofAdvisors = Stream.concat(
-                        advisorsOf(proxy), advisorsOf(invocation.getThis()))
+        Stream<TransactionAttributeSource> ofAdvisors = advisorsAround(invocation)
                 .filter(advisor -> appliesTo(advisor, method, type))
                 .flatMap(SpringTransactions::attributeSourceOf);
         return Stream.concat(Stream.of(attributes.get()), ofAdvisors)
@@ -108,6 +106,12 @@ public final class SpringTransactions {
     /** Like {@link #declared}, but only for {@code @Transactional} on the invoked method or its class. */
     public @Nullable TransactionAttribute annotated(MethodInvocation invocation) {
         return attributes.get().getTransactionAttribute(invocation.getMethod(), targetClass(invocation));
+    }
+
+    /** Returns the advisors of the invoked proxy, and those of its target if that is a proxy too. */
+    private static Stream<Advisor> advisorsAround(MethodInvocation invocation) {
+        Object proxy = invocation instanceof ProxyMethodInvocation proxied ? proxied.getProxy() : null;
+        return Stream.concat(advisorsOf(proxy), advisorsOf(invocation.getThis()));
     }
 
     private static Stream<Advisor> advisorsOf(@Nullable Object bean) {
@@ -193,11 +197,16 @@ public final class SpringTransactions {
         if (StringUtils.hasText(named)) {
             return qualified(named);
         }
-        String classQualifier = BeanFactoryAnnotationUtils.getQualifierValue(targetClass(invocation));
+        return managerOfClass(targetClass(invocation)).orElseGet(this::requireDefaultManager);
+    }
+
+    /** Returns the transaction manager that a {@code @Qualifier} on the class names, if there is one. */
+    private Optional<PlatformTransactionManager> managerOfClass(Class<?> type) {
+        String qualifier = BeanFactoryAnnotationUtils.getQualifierValue(type);
         try {
-            return StringUtils.hasText(classQualifier) ? qualified(classQualifier) : requireDefaultManager();
+            return StringUtils.hasText(qualifier) ? Optional.of(qualified(qualifier)) : Optional.empty();
         } catch (NoSuchBeanDefinitionException e) {
-            return requireDefaultManager(); // A @Qualifier on the class need not name a transaction manager.
+            return Optional.empty(); // The qualifier need not name a transaction manager.
         }
     }
 
@@ -206,6 +215,7 @@ public final class SpringTransactions {
                 beans.getAutowireCapableBeanFactory(), PlatformTransactionManager.class, qualifier);
     }
 
+    /** Without a default, {@code getBean} throws Spring's own exception for a missing or ambiguous bean. */
     private PlatformTransactionManager requireDefaultManager() {
         return defaultManager().orElseGet(() -> beans.getBean(PlatformTransactionManager.class));
     }
