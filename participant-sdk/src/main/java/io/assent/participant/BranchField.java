@@ -38,8 +38,16 @@ import org.jspecify.annotations.Nullable;
  * "stock";endpoint="http://stock:8091/assent";calls=1, end;transaction="..."
  * </pre>
  *
- * <p>A service builds that value with {@link #write(List)}, and then appends the end marker and the parameters of the
- * last item. {@code docs/reference/participant-protocol.md} describes all parameters.
+ * <p>A service builds that value as a string, in three steps. The order matters, because an appended parameter belongs
+ * to whichever item is last.
+ *
+ * <ol>
+ *   <li>{@link #write(List)} lists the members.
+ *   <li>{@link #ended} appends the end marker, if the caller has asked for it.
+ *   <li>{@link #withResult}, {@link #withSubject}, {@link #unchanged} and {@link #withRejection} append parameters.
+ * </ol>
+ *
+ * <p>{@code docs/reference/participant-protocol.md} describes all parameters.
  *
  * @hidden
  */

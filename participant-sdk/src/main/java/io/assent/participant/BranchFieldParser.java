@@ -32,7 +32,10 @@ final class BranchFieldParser {
 
     private BranchFieldParser() {}
 
-    /** Parses {@code Assent-Branch}, in which each item is a member or the end marker. */
+    /**
+     * Parses {@code Assent-Branch}, in which each item is a member or the end marker. Any item may name the
+     * transaction. If several members give a reason for a NO vote, the last reason counts.
+     */
     static BranchField.Answer responseHeader(List<String> lines) {
         List<BranchMember> members = new ArrayList<>();
         boolean ended = false;
@@ -48,7 +51,7 @@ final class BranchFieldParser {
                 ended = true;
                 unchanged = isSet(parameters, "unchanged");
             } else {
-                BranchMember branch = member(participant(element).get(), parameters);
+                BranchMember branch = member(participantId(element), parameters);
                 members.add(branch);
                 AbortReason reason = reasonForNoVote(branch, parameters);
                 if (reason != null) {
@@ -72,19 +75,17 @@ final class BranchFieldParser {
 
     /** Parses {@code Assent-Waiting}. */
     static Set<String> participants(List<String> lines) {
-        return elements(lines).stream()
-                .map(element -> participant(element).get())
-                .collect(Collectors.toSet());
+        return elements(lines).stream().map(BranchFieldParser::participantId).collect(Collectors.toSet());
     }
 
     /** Parses {@code Assent-Branches}, and skips the items without a token. */
     static List<LiveMember> liveBranches(List<String> lines) {
         List<LiveMember> branches = new ArrayList<>();
         for (ListElement<?> element : elements(lines)) {
-            StringItem name = participant(element);
-            String token = string(name.getParams(), "token");
+            String participant = participantId(element);
+            String token = string(element.getParams(), "token");
             if (token != null) {
-                branches.add(new LiveMember(name.get(), token, string(name.getParams(), "endpoint")));
+                branches.add(new LiveMember(participant, token, string(element.getParams(), "endpoint")));
             }
         }
         return branches;
@@ -94,6 +95,7 @@ final class BranchFieldParser {
         return element instanceof TokenItem token && token.get().equals(END_MARKER);
     }
 
+    /** Returns whether a flag is true. Unlike {@link #parameter}, this ignores a value of another type. */
     private static boolean isSet(Parameters parameters, String key) {
         return parameters.get(key) instanceof BooleanItem flag && flag.get();
     }
@@ -135,9 +137,9 @@ final class BranchFieldParser {
         }
     }
 
-    private static StringItem participant(ListElement<?> element) {
+    private static String participantId(ListElement<?> element) {
         if (element instanceof StringItem name && Member.isParticipantId(name.get())) {
-            return name;
+            return name.get();
         }
         throw new MalformedBranchFieldException("a member is not a valid participant ID", null);
     }
@@ -154,9 +156,9 @@ final class BranchFieldParser {
                 protocols(string(parameters, "protocols")),
                 Boolean.TRUE.equals(parameter(parameters, "one-phase", BooleanItem.class, "a boolean")),
                 string(parameters, "token"),
-                number(parameters, "calls", 0),
+                integerAtLeast(parameters, "calls", 0),
                 vote(parameters.get("vote")));
-        Integer seen = number(parameters, "seen", 1);
+        Integer seen = integerAtLeast(parameters, "seen", 1);
         return new BranchMember(member, seen == null ? 1 : seen);
     }
 
@@ -174,7 +176,7 @@ final class BranchFieldParser {
         return parameter(parameters, key, StringItem.class, "a string");
     }
 
-    private static @Nullable Integer number(Parameters parameters, String key, int minimum) {
+    private static @Nullable Integer integerAtLeast(Parameters parameters, String key, int minimum) {
         Item<?> item = parameters.get(key);
         if (item == null) {
             return null;

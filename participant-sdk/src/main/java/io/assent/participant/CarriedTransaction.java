@@ -90,21 +90,29 @@ public final class CarriedTransaction {
     }
 
     /**
-     * Offers the response to one of the task's calls, and returns whether the transaction may count it. It may not if
-     * the task has been abandoned. The response is then treated as lost, so the called branch either rolls back or
-     * makes the transaction abort (rules L2, L8 and L9).
+     * Accepts the response to one of the task's calls, unless this task or an enclosing one has been abandoned. Despite
+     * its name, this method changes state.
      *
-     * <p>An accepted write is recorded in this task and in all that enclose it, so that {@linkplain #abandon
-     * abandoning} any of them aborts the transaction.
+     * <p>An accepted write is recorded in this task and in all that enclose it. The check and the record happen under
+     * one lock, so a write that races with {@link #abandon} is either refused here, or makes the transaction abort
+     * there.
      *
      * @param written the host, if the call has succeeded and may have changed data there, and otherwise null
+     * @return false if the response must be treated as lost. The called branch then either rolls back or makes the
+     *     transaction abort (rules L2, L8 and L9)
      */
     public synchronized boolean accepts(@Nullable String written) {
-        boolean accepted = !abandoned && (parent == null || parent.accepts(written));
-        if (accepted && written != null) {
+        if (abandoned) {
+            return false;
+        }
+        boolean acceptedByEnclosingTasks = parent == null || parent.accepts(written);
+        if (!acceptedByEnclosingTasks) {
+            return false;
+        }
+        if (written != null) {
             writtenHost = written;
         }
-        return accepted;
+        return true;
     }
 
     /**

@@ -28,9 +28,17 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * Internal: the state behind a {@link TransactionContext}, with the operations that only the SDK uses. The SDK's
  * interceptors and filters obtain it with {@link #of}. This class is thread-safe.
  *
- * <p>A context is either <i>initiated</i> by this service, and ends with a commit or abort request, or <i>received</i>
- * with a request, and ends with the response. In both cases, it collects the branches that have done work. Each is
- * described by a <i>member</i>, which has the participant's ID, endpoint, call count and vote.
+ * <p>A context collects the branches that have done work. Each is described by a <i>member</i>, which has the
+ * participant's ID, endpoint, call count and vote. Responses from other services add theirs through {@link #answered}.
+ * The rest depends on the kind of context:
+ *
+ * <ul>
+ *   <li>An {@linkplain #initiated initiated} context belongs to the method that begins the transaction. When that
+ *       method returns, {@link #workedLocally} adds this service's branches, and the commit request lists the {@link
+ *       #commitMembers}.
+ *   <li>A {@linkplain #received received} context belongs to a request. {@link #reportOwn} adds this service's
+ *       branches, and the response lists the {@link #answerMembers}.
+ * </ul>
  *
  * <p>This class itself holds only the callbacks for the response and for the outcome, and delegates the rest:
  *
@@ -56,21 +64,21 @@ public final class ContextState {
     /** The headers of the request that brought the transaction. Null if this service initiates it. */
     private final @Nullable ReceivedCall requestHeaders;
 
-    final LazyBegin begin;
-    final RollbackMark rollback = new RollbackMark();
+    private final LazyBegin lazyBegin;
+    private final RollbackMark rollback = new RollbackMark();
     private final OutgoingCalls outgoing;
     private final IncomingCall incoming;
     private final ContextBranches branches = new ContextBranches();
-    private final Queue<Runnable> beforeResponse = new ConcurrentLinkedQueue<>();
-    private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> beforeAnswerActions = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> afterCommitActions = new ConcurrentLinkedQueue<>();
     private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
 
     private ContextState(
-            Protocol protocol, boolean repeatableCalls, LazyBegin begin, @Nullable ReceivedCall requestHeaders) {
+            Protocol protocol, boolean repeatableCalls, LazyBegin lazyBegin, @Nullable ReceivedCall requestHeaders) {
         this.protocol = protocol;
         this.outgoing = new OutgoingCalls(rollback, repeatableCalls);
         this.incoming = new IncomingCall(rollback, outgoing, branches::firstParticipant);
-        this.begin = begin;
+        this.lazyBegin = lazyBegin;
         this.requestHeaders = requestHeaders;
     }
 
@@ -89,8 +97,7 @@ public final class ContextState {
 
     /** Creates the context of a transaction received with a request. Its remaining time is counted from now. */
     public static TransactionContext received(ReceivedCall call) {
-        LazyBegin begun = new LazyBegin(call.timeLeft(), call::transaction);
-        TransactionId unused = begun.id(); // The caller has begun the transaction, so this only fixes the deadline.
+        LazyBegin begun = LazyBegin.alreadyBegun(call.timeLeft(), call.transaction());
         return new TransactionContext(new ContextState(call.protocol(), /* repeatableCalls= */ false, begun, call));
     }
 
@@ -101,9 +108,18 @@ public final class ContextState {
 
     // The life cycle
 
+    /** Returns the ID, after beginning the transaction if necessary. */
     TransactionId id() {
         requireNotEnded();
-        return begin.id();
+        return lazyBegin.id();
+    }
+
+    Optional<TransactionId> idIfBegun() {
+        return lazyBegin.idIfBegun();
+    }
+
+    Deadline deadline() {
+        return lazyBegin.deadline();
     }
 
     boolean isInitiated() {
@@ -115,7 +131,13 @@ public final class ContextState {
         return !hasEnded() && creator == Thread.currentThread();
     }
 
-    /** Ends the context. {@link #id} and further calls are rejected, and a call in flight aborts the transaction. */
+    /**
+     * Ends the context. {@link #id} and further calls are rejected, and a call in flight {@linkplain
+     * #rejectCallsInFlight aborts the transaction}.
+     *
+     * <p>{@link OutgoingCalls} keeps this state under the same lock as its count of calls. A call that begins at the
+     * same moment is therefore either rejected or seen in flight.
+     */
     public void end() {
         outgoing.close();
     }
@@ -132,7 +154,7 @@ public final class ContextState {
 
     private IllegalTransactionStateException alreadyEnded() {
         return new IllegalTransactionStateException(
-                "The transaction " + begin.idIfBegun().map(id -> id + " ").orElse("")
+                "The transaction " + idIfBegun().map(id -> id + " ").orElse("")
                         + "has already ended. Finish all work before the method that began it returns.");
     }
 
@@ -143,9 +165,18 @@ public final class ContextState {
         rollback.set(reason);
     }
 
-    /** Like {@link #setRollbackOnly}, for a failure of no particular participant. The abort itself happens later. */
+    /** Like {@link #setRollbackOnly}, for a failure of no particular participant. It sends no abort request. */
     public void abort(@Nullable String message) {
         rollback.set(message);
+    }
+
+    /** Marks the transaction rollback-only at the application's request. */
+    void setRollbackOnlyDeliberately(String message) {
+        rollback.setDeliberately(message);
+    }
+
+    Optional<AbortReason> rollbackOnlyReason() {
+        return rollback.reason();
     }
 
     boolean isRollbackOnly() {
@@ -169,7 +200,8 @@ public final class ContextState {
      * the initiating method does not expect the abort, and so ends with an exception.
      */
     public Scope join() {
-        return rollback.join()::run;
+        Runnable leave = rollback.join();
+        return leave::run;
     }
 
     /** Returns whether this thread is running work that has {@linkplain #join joined} the transaction. */
@@ -194,38 +226,51 @@ public final class ContextState {
      * @throws IllegalTransactionStateException if the context has ended
      */
     public Scope beginCall() {
-        if (!outgoing.tryBegin()) {
+        Scope call = tryBeginAwaitedCall();
+        if (call == null) {
             throw alreadyEnded();
         }
-        return outgoing::end;
+        return call;
     }
 
     /**
      * Like {@link #beginCall}, but returns null if the context has ended.
      *
-     * @param awaited whether the call counts as in flight. If not, the transaction does not abort because the call is
-     *     still running when the context ends
+     * @param awaited whether the call must end before the context does. Any other call, such as a GET, never counts as
+     *     in flight
      */
     public @Nullable Scope tryBeginCall(boolean awaited) {
         if (awaited) {
-            return outgoing.tryBegin() ? outgoing::end : null;
+            return tryBeginAwaitedCall();
         }
-        return hasEnded() ? null : () -> {};
+        Scope nothingToEnd = () -> {};
+        return hasEnded() ? null : nothingToEnd;
     }
 
-    /** Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. */
+    private @Nullable Scope tryBeginAwaitedCall() {
+        if (!outgoing.tryBegin()) {
+            return null;
+        }
+        return outgoing::end;
+    }
+
+    /**
+     * Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. Does nothing if
+     * calls are {@linkplain #repeatableCalls repeatable}.
+     */
     public void rejectCallsInFlight() {
         outgoing.abortIfInFlight();
     }
 
-    /** Records that a call to the given host may have changed data in the branches that its response reported. */
+    /** Tells the {@linkplain #onWritingCall listeners} that a call to the given host may have changed data. */
     public void wroteRemotely(String host) {
         outgoing.recordWrite(host);
     }
 
     /** Passes the host of each {@linkplain #wroteRemotely writing call} to the listener, until the scope is closed. */
     public Scope onWritingCall(Consumer<String> listener) {
-        return outgoing.onWrite(listener)::run;
+        Runnable removeListener = outgoing.onWrite(listener);
+        return removeListener::run;
     }
 
     /**
@@ -235,8 +280,14 @@ public final class ContextState {
      * @param members the members of the response's {@code Assent-Branch} header
      */
     public void answered(String host, List<BranchMember> members) {
-        branches.addReported(members).ifPresent(this::setRollbackOnly);
+        addMembers(members);
         branches.addLive(host, members);
+    }
+
+    /** Adds the members. A NO vote, or two different branches of one participant, make the commit impossible. */
+    private void addMembers(List<BranchMember> members) {
+        Optional<AbortReason> reasonToAbort = branches.addReported(members);
+        reasonToAbort.ifPresent(this::setRollbackOnly);
     }
 
     // The branches that the headers of outgoing calls list. A live branch is one that is open in some instance.
@@ -257,8 +308,8 @@ public final class ContextState {
     }
 
     /**
-     * Records that a local transaction has begun in the given participant's branch. The branch counts as waiting for
-     * any call made from now on.
+     * Records that a local transaction has begun in the given participant's branch. Until it ends, that participant
+     * is {@linkplain #waiting waiting} for each call that this service makes.
      */
     public void workBegan(String participant) {
         branches.workBegan(participant);
@@ -271,7 +322,7 @@ public final class ContextState {
 
     /**
      * Returns the participants, here or at an upstream caller, whose active branch cannot continue until a call made
-     * now has completed.
+     * now has completed. If the call leads back to one of them, it rejects the call instead of waiting for itself.
      */
     public Set<String> waiting() {
         return branches.waiting(requestHeaders == null ? Set.of() : requestHeaders.waiting());
@@ -329,19 +380,19 @@ public final class ContextState {
      * opportunity to call {@link #reportOwn}.
      */
     public void beforeAnswer(Runnable action) {
-        beforeResponse.add(action);
+        beforeAnswerActions.add(action);
     }
 
     /** Runs each action registered with {@link #beforeAnswer} once. */
     public void prepareAnswer() {
-        drain(beforeResponse);
+        removeAndRunAll(beforeAnswerActions);
     }
 
     // The initiator's commit
 
     /** Records the branches in which the initiating service itself has worked. */
     public void workedLocally(List<BranchMember> members) {
-        branches.addReported(members).ifPresent(this::setRollbackOnly);
+        addMembers(members);
     }
 
     /**
@@ -360,6 +411,8 @@ public final class ContextState {
         return member.vote() == Vote.NO ? member : member.withVote(null);
     }
 
+    // The callbacks for the outcome
+
     void registerSynchronization(TransactionSynchronization synchronization) {
         requireNotEnded();
         if (!isInitiated()) {
@@ -377,19 +430,21 @@ public final class ContextState {
     /**
      * Registers an action to run when this service learns that the transaction has committed. Equal actions run only
      * once. Actions never run in a received transaction, because another service completes it.
+     *
+     * <p>Only programs that were compiled against earlier releases call this. Others register a synchronization.
      */
     public synchronized void afterCommit(Runnable action) {
-        if (!afterCommit.contains(action)) {
-            afterCommit.add(action);
+        if (!afterCommitActions.contains(action)) {
+            afterCommitActions.add(action);
         }
     }
 
     /** Runs the actions registered with {@link #afterCommit}. Called once the transaction has committed. */
     public void committed() {
-        drain(afterCommit);
+        removeAndRunAll(afterCommitActions);
     }
 
-    private static void drain(Queue<Runnable> actions) {
+    private static void removeAndRunAll(Queue<Runnable> actions) {
         for (Runnable action = actions.poll(); action != null; action = actions.poll()) {
             action.run();
         }

@@ -62,7 +62,7 @@ public final class TransactionContext {
     public Scope bind() {
         TransactionContext before = CURRENT.get();
         CURRENT.set(this);
-        return () -> restore(before);
+        return () -> setCurrent(before);
     }
 
     /**
@@ -72,13 +72,14 @@ public final class TransactionContext {
     public static Scope suspend() {
         TransactionContext before = CURRENT.get();
         CURRENT.remove();
-        // A thread can also have a transaction from a circuit breaker, or be watched as its caller's @Async method.
-        Scope notCarried = CarriedTransaction.bind(null);
-        Runnable resumeWarnings = WriteWatch.bindAsyncMethod(null);
+        // The task of a circuit breaker has a transaction without a bound context, and its calls would still carry it.
+        Scope withoutCarriedTransaction = CarriedTransaction.bind(null);
+        // The work leaves the transaction on purpose, so the warnings about an @Async method do not apply.
+        Runnable restoreAsyncMethod = WriteWatch.bindAsyncMethod(null);
         return () -> {
-            resumeWarnings.run();
-            notCarried.close();
-            restore(before);
+            restoreAsyncMethod.run();
+            withoutCarriedTransaction.close();
+            setCurrent(before);
         };
     }
 
@@ -100,7 +101,7 @@ public final class TransactionContext {
 
     /** Returns the transaction id, or empty if the transaction has not begun. */
     public Optional<TransactionId> idIfBegun() {
-        return state.begin.idIfBegun();
+        return state.idIfBegun();
     }
 
     /** Returns whether this service initiates the transaction, rather than having received it with a request. */
@@ -110,7 +111,7 @@ public final class TransactionContext {
 
     /** Returns the transaction's deadline. Until the transaction has begun, this is the full timeout from now. */
     public Deadline deadline() {
-        return state.begin.deadline();
+        return state.deadline();
     }
 
     /** Returns the remaining time, which is never negative. Until the transaction has begun, this is the timeout. */
@@ -124,7 +125,7 @@ public final class TransactionContext {
      * @param message a human-readable message, which becomes the reason for the abort
      */
     public void setRollbackOnly(String message) {
-        state.rollback.setDeliberately(message);
+        state.setRollbackOnlyDeliberately(message);
     }
 
     /** Returns whether this context has been marked rollback-only. */
@@ -134,7 +135,7 @@ public final class TransactionContext {
 
     /** Returns the reason why the transaction is rollback-only, or empty if it can still commit. */
     public Optional<AbortReason> rollbackOnlyReason() {
-        return state.rollback.reason();
+        return state.rollbackOnlyReason();
     }
 
     /**
@@ -147,8 +148,8 @@ public final class TransactionContext {
         state.registerSynchronization(synchronization);
     }
 
-    static void restore(@Nullable TransactionContext before) {
-        CURRENT.set(before);
+    static void setCurrent(@Nullable TransactionContext context) {
+        CURRENT.set(context);
     }
 
     // The API ends here. The remaining methods exist so that programs compiled against earlier releases still link.

@@ -26,11 +26,11 @@ public final class TransactionContextAccessor implements ThreadLocalAccessor<Tra
 
     @Override
     public void setValue(TransactionContext context) {
-        TransactionContext.restore(context);
+        TransactionContext.setCurrent(context);
     }
 
     @Override
     public void setValue() {
-        TransactionContext.restore(null);
+        TransactionContext.setCurrent(null);
     }
 }

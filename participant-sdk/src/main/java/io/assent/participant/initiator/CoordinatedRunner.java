@@ -24,6 +24,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Runs the work of {@link DistributedTransactions} in a transaction at the coordinators. It joins the thread's
  * transaction, or initiates a new one and lets {@link TransactionCompletion} end it.
  *
+ * <p>A new transaction passes through nested steps, from the outside in:
+ *
+ * <ol>
+ *   <li>{@link #initiateOutermost} waits until the thread may initiate one. A thread that is already in a transaction
+ *       skips this step.
+ *   <li>{@link #initiate} creates the context and the observation.
+ *   <li>{@link #runBound} binds the context to the thread.
+ *   <li>{@link #runAndComplete} commits or aborts after the work.
+ *   <li>{@link #runInLocalScope} sets up the thread for the service's own branches, and runs the work.
+ * </ol>
+ *
  * @param local the service's own branches
  * @param initiator the name of the service, or null
  */
@@ -72,21 +83,24 @@ record CoordinatedRunner(
             // This transaction would survive the abort of a caller's transaction or saga, which may deserve a warning.
             WriteWatch.report("begins its own transaction");
         }
+        // Initiators must leave some request threads free for the requests that complete their transactions.
         TransactionContext.Scope admitted = local.admitInitiator(settings.timeout());
         try (admitted) {
             // In an after-commit callback, Spring's finished transaction is still bound, and must not be joined.
-            TransactionContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
+            Runnable resume = ThreadTransaction.suspendIfEnded();
+            TransactionContext.Scope suspended = resume::run;
             try (suspended) {
                 return initiate(settings, key, work);
             }
         }
     }
 
+    /** Runs the work in the thread's transaction. As in Spring, a failure can only mark that as rollback-only. */
     private <T extends @Nullable Object> T join(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
-        TransactionContext.Scope entered = local.join(context);
-        TransactionContext.Scope joined = ContextState.of(context).join();
+        TransactionContext.Scope inOwnBranches = local.join(context);
+        TransactionContext.Scope asInnerMethod = ContextState.of(context).join();
         try {
             return work.run(context);
         } catch (Throwable failure) {
@@ -95,15 +109,16 @@ record CoordinatedRunner(
             }
             throw failure;
         } finally {
-            joined.close();
-            entered.close();
+            asInnerMethod.close();
+            inOwnBranches.close();
         }
     }
 
     /** Marks the transaction rollback-only. An optional request postpones that, because its work may yet be undone. */
     private static void markFailed(ContextState state, String message) {
         AbortReason reason = new AbortReason(AbortReason.Code.INITIATOR, null, message);
-        if (!state.incoming().deferAbort(reason)) {
+        boolean postponed = state.incoming().deferAbort(reason);
+        if (!postponed) {
             state.setRollbackOnly(reason);
         }
     }
@@ -158,7 +173,7 @@ record CoordinatedRunner(
             return runAndComplete(context, settings, work, completion);
         } catch (Throwable failure) {
             // The completion itself may have failed, which would leave the branches open until the deadline.
-            completion.abortUnlessRequested(failure);
+            completion.abortUnlessCompleted(failure);
             throw failure;
         } finally {
             ContextState.of(context).end();
@@ -181,7 +196,7 @@ record CoordinatedRunner(
             completion.completeAfterException(failure, settings.rollbackOn());
             throw failure;
         }
-        completion.completeAfterReturn();
+        completion.commitUnlessRollbackOnly();
         return result;
     }
 

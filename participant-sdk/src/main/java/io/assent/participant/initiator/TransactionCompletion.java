@@ -1,7 +1,6 @@
 package io.assent.participant.initiator;
 
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
@@ -20,21 +19,20 @@ import io.assent.protocol.wire.AbortLabel;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.OrderComparator;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Commits or aborts one transaction that this service has initiated, and runs its callbacks.
+ * Commits or aborts one transaction that this service has initiated, and runs its {@link InitiatorCallbacks}.
  *
- * <p>{@link CoordinatedRunner} calls {@link #completeAfterReturn} or {@link #completeAfterException} when the
- * initiating method ends, and finally {@link #afterCompletion}. All of this happens on the initiating thread.
+ * <p>{@link CoordinatedRunner} calls {@link #commitUnlessRollbackOnly} if the initiating method returns, and {@link
+ * #completeAfterException} if it throws. Any exception then leads to {@link #abortUnlessCompleted}, and {@link
+ * #afterCompletion} always comes last. All of this happens on the initiating thread.
  */
 final class TransactionCompletion {
 
@@ -48,14 +46,13 @@ final class TransactionCompletion {
     private final ObservationRegistry observations;
     private final TransactionContext context;
     private final ContextState state;
+    private final InitiatorCallbacks callbacks;
 
     /** The service's name in the messages that operators see. */
     private final String initiator;
 
     /** The outcome as far as it is known, for the callbacks. It stays unknown if the outcome is mixed. */
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
-
-    private boolean beforeCompletionHasRun;
 
     /** Whether a commit or abort request may have been sent. */
     private boolean outcomeRequested;
@@ -72,10 +69,12 @@ final class TransactionCompletion {
         this.observations = observations;
         this.context = context;
         this.state = ContextState.of(context);
+        this.callbacks = new InitiatorCallbacks(context, local);
     }
 
     /**
      * Completes a transaction whose work has thrown an exception. As in Spring, the rollback rules may let it commit.
+     * If this method returns, the caller rethrows the work's exception. If it throws, its exception replaces that one.
      */
     void completeAfterException(Throwable failure, Predicate<Throwable> rollbackOn) {
         abortAndThrowIfDeadlockVictim(failure);
@@ -85,7 +84,7 @@ final class TransactionCompletion {
                 abortBecauseOf(failure);
                 AbortMessages.attachFailedCall(context, failure);
             } else {
-                completeAfterReturn();
+                commitUnlessRollbackOnly();
             }
         } catch (RuntimeException e) {
             e.addSuppressed(failure);
@@ -93,8 +92,11 @@ final class TransactionCompletion {
         }
     }
 
-    /** Commits the transaction, or aborts it if it is or becomes rollback-only. */
-    void completeAfterReturn() {
+    /**
+     * Commits the transaction, or aborts it if it is or becomes rollback-only. An abort causes an exception, unless the
+     * initiating method has asked for it.
+     */
+    void commitUnlessRollbackOnly() {
         finishWork();
         AbortReason rollbackOnlyReason = context.rollbackOnlyReason().orElse(null);
         TransactionId transaction = context.idIfBegun().orElse(null);
@@ -115,9 +117,9 @@ final class TransactionCompletion {
      * of these steps can still make the transaction rollback-only, so the choice between commit and abort comes after.
      */
     private void finishWork() {
-        beforeCommit();
-        abortAndThrowIfDeadlockVictim(null);
-        beforeCompletion();
+        runBeforeCommitCallbacks();
+        abortAndThrowIfDeadlockVictim(/* failure= */ null);
+        callbacks.beforeCompletion();
         state.rejectCallsInFlight();
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
             prepareOwnBranches();
@@ -152,21 +154,13 @@ final class TransactionCompletion {
         }
     }
 
-    private void beforeCommit() {
-        if (state.synchronizations().isEmpty() || context.isRollbackOnly()) {
+    /** A callback that throws aborts the transaction. */
+    private void runBeforeCommitCallbacks() {
+        if (callbacks.isEmpty() || context.isRollbackOnly()) {
             return;
         }
         try {
-            TransactionContext.Scope entered = local.enter(context);
-            try (entered) {
-                // A callback may register further ones, which then run in another round.
-                int done = 0;
-                while (done < state.synchronizations().size()) {
-                    List<TransactionSynchronization> all = state.synchronizations();
-                    sorted(all.subList(done, all.size())).forEach(callback -> callback.beforeCommit(false));
-                    done = all.size();
-                }
-            }
+            callbacks.beforeCommit();
         } catch (RuntimeException | Error e) {
             abortAndThrowIfDeadlockVictim(e);
             abortBecauseOf(e);
@@ -174,30 +168,11 @@ final class TransactionCompletion {
         }
     }
 
-    /** Runs the callbacks that precede a commit and an abort alike, once. As in Spring, a failure is only logged. */
-    private void beforeCompletion() {
-        if (beforeCompletionHasRun) {
-            return;
-        }
-        beforeCompletionHasRun = true;
-        if (state.synchronizations().isEmpty()) {
-            return;
-        }
-        TransactionContext.Scope entered = local.enter(context);
-        try (entered) {
-            for (TransactionSynchronization callback : sorted(state.synchronizations())) {
-                try {
-                    callback.beforeCompletion();
-                } catch (RuntimeException | Error e) {
-                    LOG.error("A beforeCompletion callback failed: transaction={}", context.idIfBegun(), e);
-                }
-            }
-        }
-    }
-
     /** Aborts if the completion itself has failed before it could request a commit or an abort. */
-    void abortUnlessRequested(Throwable failure) {
-        if (!outcomeRequested && status == TransactionSynchronization.STATUS_UNKNOWN) {
+    void abortUnlessCompleted(Throwable failure) {
+        // A transaction that never began has an outcome without a request.
+        boolean hasOutcome = status != TransactionSynchronization.STATUS_UNKNOWN;
+        if (!outcomeRequested && !hasOutcome) {
             abortBecauseOf(failure);
         }
     }
@@ -205,12 +180,7 @@ final class TransactionCompletion {
     /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
     void afterCompletion() {
         InitiatorLog.ended(context, status);
-        CompletionCallbacks.run(
-                sorted(state.synchronizations()), status, context.idIfBegun().orElse(null));
-    }
-
-    private static List<TransactionSynchronization> sorted(List<TransactionSynchronization> callbacks) {
-        return callbacks.stream().sorted(OrderComparator.INSTANCE).toList();
+        callbacks.afterCompletion(status);
     }
 
     private void prepareOwnBranches() {
@@ -223,6 +193,7 @@ final class TransactionCompletion {
         }
     }
 
+    /** Requests the commit. Returns only if the transaction has committed. */
     private void commit(TransactionId transaction) {
         Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
         InitiatorLog.requestingCommit(context);
@@ -246,7 +217,8 @@ final class TransactionCompletion {
 
     /**
      * A rejection does not prove that the transaction has aborted: an earlier commit request may have succeeded
-     * although its response was lost. An abort request reveals the outcome.
+     * although its response was lost. An abort request reveals the outcome. Returns only if the transaction has
+     * committed with this initiator's branches.
      */
     private void resolveRejectedCommit(
             TransactionId transaction, CoordinatorRefusedException rejection, Deadline until) {
@@ -298,7 +270,7 @@ final class TransactionCompletion {
 
     /** Aborts on a best-effort basis. Anything that cannot be reached aborts when the transaction times out. */
     private void abort(String message) {
-        beforeCompletion();
+        callbacks.beforeCompletion();
         try {
             local.rollBack(context);
         } catch (RuntimeException | Error e) {
@@ -307,8 +279,11 @@ final class TransactionCompletion {
         state.end();
         outcomeRequested = true;
         TransactionId transaction = context.idIfBegun().orElse(null);
-        if (transaction != null && requestAbort(transaction, message) == Outcome.COMMITTED) {
-            throw MixedOutcomes.committedByAnotherClient(transaction, state, null);
+        if (transaction != null) {
+            Outcome outcome = requestAbort(transaction, message);
+            if (outcome == Outcome.COMMITTED) {
+                throw MixedOutcomes.committedByAnotherClient(transaction, state, /* decided= */ null);
+            }
         }
         status = TransactionSynchronization.STATUS_ROLLED_BACK;
     }
