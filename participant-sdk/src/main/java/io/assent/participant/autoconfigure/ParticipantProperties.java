@@ -106,10 +106,10 @@ public record ParticipantProperties(
         checkId("id", id);
         databases = Map.copyOf(databases);
         checkDatabases(id, databases);
-        check("url", url);
-        check("fallback-url", fallbackUrl);
+        checkBaseUrl("url", url);
+        checkBaseUrl("fallback-url", fallbackUrl);
         aliases = List.copyOf(aliases);
-        aliases.forEach(alias -> check("aliases", alias));
+        aliases.forEach(alias -> checkBaseUrl("aliases", alias));
         checkConnections("connections", connections);
         checkTableSchema("table-schema", tableSchema);
         if (databaseTimeout.compareTo(Duration.ofSeconds(2)) < 0) {
@@ -171,7 +171,7 @@ public record ParticipantProperties(
         });
     }
 
-    private static void check(String name, @Nullable URI url) {
+    private static void checkBaseUrl(String name, @Nullable URI url) {
         if (url != null) {
             BaseUrls.check("assent.participant." + name, url, "a service");
         }

@@ -77,7 +77,9 @@ public final class ParticipantWebAutoConfiguration {
         }
 
         private static EndpointServlet servlet(ParticipantBeans participant) {
-            EndpointServlet registration = new EndpointServlet(endpoint(participant), pathOf(participant));
+            ParticipantMessages messages = participant.get(ParticipantMessages.class);
+            registerForInlineCommits(participant, messages);
+            EndpointServlet registration = new EndpointServlet(endpoint(participant, messages), pathOf(participant));
             registration.setName(participant.beanName(BranchEndpoint.class));
             return registration;
         }
@@ -89,9 +91,7 @@ public final class ParticipantWebAutoConfiguration {
         }
     }
 
-    private static BranchEndpoint endpoint(ParticipantBeans participant) {
-        ParticipantMessages messages = participant.get(ParticipantMessages.class);
-        acceptInlineCommits(participant, messages);
+    private static BranchEndpoint endpoint(ParticipantBeans participant, ParticipantMessages messages) {
         return new BranchEndpoint(
                 // Replies first to the messages that only callers of an earlier release cause, and passes the rest on.
                 batch -> ReleasedCallers.answer(batch, messages::answer),
@@ -99,9 +99,10 @@ public final class ParticipantWebAutoConfiguration {
     }
 
     /** If this service is the initiator, its COMMIT can arrive in the coordinator's response instead of a request. */
-    private static void acceptInlineCommits(ParticipantBeans participant, ParticipantMessages messages) {
+    private static void registerForInlineCommits(ParticipantBeans participant, ParticipantMessages messages) {
         EndpointUrl url = participant.shared(EndpointUrl.class);
         String suffix = participant.endpointSuffix();
+        // Until this instance's URL is known, no endpoint URL matches.
         Predicate<String> isOwnEndpoint =
                 endpoint -> endpoint.equals(url.ifKnown().orElse("") + suffix);
         participant
@@ -114,7 +115,8 @@ public final class ParticipantWebAutoConfiguration {
      * Returns the authentication of the requests to a participant. A coordinator signs a request for the participant's
      * ID and an endpoint URL, which may be based on this instance's URL, the fallback URL or an alias.
      *
-     * @param suffix what follows the main participant's endpoint in the signed URL
+     * @param suffix the end of the signed URL: {@code /<id>} for the endpoint of an additional database, and empty for
+     *     the main participant's endpoint and for the callbacks of sagas
      */
     static EndpointAccess authentication(ParticipantBeans participant, String suffix) {
         ParticipantProperties properties = participant.properties();
@@ -150,9 +152,12 @@ public final class ParticipantWebAutoConfiguration {
     @Bean
     static ObservationPredicate assentEndpointObservationPredicate(ConfigurableListableBeanFactory beans) {
         Predicate<HttpServletRequest> toEndpoint = endpointMatcher(beans);
-        return (name, context) -> !(context instanceof ServerRequestObservationContext exchange
-                && exchange.getCarrier() != null
-                && toEndpoint.test(exchange.getCarrier()));
+        return (name, context) -> {
+            boolean isProtocolMessage = context instanceof ServerRequestObservationContext exchange
+                    && exchange.getCarrier() != null
+                    && toEndpoint.test(exchange.getCarrier());
+            return !isProtocolMessage;
+        };
     }
 
     /** Renders rejected calls as problem details if Spring MVC is present. */
@@ -176,6 +181,7 @@ public final class ParticipantWebAutoConfiguration {
         @Order(Ordered.HIGHEST_PRECEDENCE)
         SecurityFilterChain assentEndpointSecurity(ConfigurableListableBeanFactory beans) {
             Predicate<HttpServletRequest> toEndpoint = endpointMatcher(beans);
+            // The chain has no filters, so the requests that it matches pass unchecked.
             return new DefaultSecurityFilterChain(
                     request -> ParticipantPaths.SAGAS.equals(request.getServletPath()) || toEndpoint.test(request));
         }

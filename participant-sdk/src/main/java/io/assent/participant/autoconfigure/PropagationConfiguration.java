@@ -62,6 +62,7 @@ final class PropagationConfiguration {
         return catalog.anyUser().isPresent();
     }
 
+    /** Returns whether any bean depends on the {@code Sagas} bean of {@link SagaAutoConfiguration}. */
     private static boolean injectsSagas(ConfigurableListableBeanFactory beans) {
         return beans.getDependentBeans("assentSagas").length > 0;
     }
@@ -174,6 +175,7 @@ final class PropagationConfiguration {
             return builder -> builder.observationRegistry(observer.asRegistry());
         }
 
+        /** Gives a template the observer's registry, unless it already has one. */
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
         RestTemplateCustomizer assentRestTemplateObservations(ReadFailureObserver observer) {
@@ -194,6 +196,7 @@ final class PropagationConfiguration {
             return new WebClientBeans(SingletonSupplier.of(propagator::getObject));
         }
 
+        /** Never lazy, because creating the filter installs the Reactor hook that captures a subscriber's context. */
         @Bean
         @Lazy(false)
         WebClientPropagation assentWebClientFilter(Propagator propagator) {

@@ -46,6 +46,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
         this.interceptors = List.copyOf(interceptors);
     }
 
+    /** Loads the handlers now, so that an unusable one fails the startup instead of the first action. */
     @Override
     public void afterSingletonsInstantiated() {
         byName.obtain();
@@ -93,11 +94,13 @@ public final class ActionHandlers implements SmartInitializingSingleton {
         Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
         checkFailuresAreVisible(name, type);
         JavaType[] types = argumentAndResultTypes(name, type);
+        JavaType argumentType = types[0];
+        JavaType resultType = types[1];
         return new NamedHandler(
                 name,
                 bean,
-                new JsonCodec(json, types[0], "The argument of the action \"" + name + "\""),
-                new JsonCodec(json, types[1], "The result of the action \"" + name + "\""),
+                new JsonCodec(json, argumentType, "The argument of the action \"" + name + "\""),
+                new JsonCodec(json, resultType, "The result of the action \"" + name + "\""),
                 new CallerContext(beans),
                 interceptors);
     }
@@ -150,7 +153,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
                 .anyMatch(annotation -> (hasRecoverMethod && isRetryable(annotation)) || namesFallback(annotation));
     }
 
-    /** Spring Retry falls back to a {@code @Recover} method of the same return type, which is void for these two. */
+    /** Spring Retry falls back to a {@code @Recover} method of the same return type. Confirm and cancel are void. */
     private static boolean hasVoidRecoverMethod(Class<?> type) {
         return Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
                 .anyMatch(method -> method.getReturnType() == void.class

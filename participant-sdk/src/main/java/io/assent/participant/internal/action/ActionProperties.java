@@ -38,11 +38,11 @@ public record ActionProperties(
 
     /** Returns the delay between the start of an attempt and the next one, given the number of earlier attempts. */
     Duration retryDelay(int earlierAttempts) {
-        return withinLimits(scanInterval.multipliedBy(1L << Math.min(earlierAttempts, 30)));
+        return clampDelay(scanInterval.multipliedBy(1L << Math.min(earlierAttempts, 30)));
     }
 
     /** Returns the nearest delay between the scan interval and the maximum retry delay. */
-    Duration withinLimits(Duration delay) {
+    Duration clampDelay(Duration delay) {
         return delay.compareTo(scanInterval) < 0
                 ? scanInterval
                 : delay.compareTo(maxRetryDelay) > 0 ? maxRetryDelay : delay;

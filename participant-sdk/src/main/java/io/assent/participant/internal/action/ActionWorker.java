@@ -99,7 +99,8 @@ public final class ActionWorker extends PhasedLifecycle {
                     + MAX_BACKLOG + " earlier ones await confirm or cancel. See the column last_error of the table"
                     + " assent_action for the cause, and retry when they have completed.");
         }
-        if (watched.merge(transaction, 1, Integer::sum) > MAX_ACTIONS_PER_BRANCH) {
+        int actionsInBranch = watched.merge(transaction, 1, Integer::sum);
+        if (actionsInBranch > MAX_ACTIONS_PER_BRANCH) {
             throw new IllegalStateException("A branch can run at most " + MAX_ACTIONS_PER_BRANCH
                     + " actions. Pass several items to one action, or use several transactions.");
         }
@@ -113,7 +114,8 @@ public final class ActionWorker extends PhasedLifecycle {
     /**
      * Starts an attempt for each of these actions that is not waiting for a retry. Their branch must have ended.
      *
-     * @return futures for the ends of the attempts that are in progress
+     * @return futures that complete when the actions' current attempts have ended, including attempts that were
+     *     already in progress. They do not show whether an attempt has succeeded
      */
     List<CompletableFuture<Void>> complete(List<PendingAction> actions) {
         List<CompletableFuture<Void>> ends = new ArrayList<>();
@@ -126,14 +128,15 @@ public final class ActionWorker extends PhasedLifecycle {
             KeyedTasks<UUID> attempts =
                     attemptsByHandler.computeIfAbsent(handler.name(), name -> new KeyedTasks<>(settings.concurrency()));
             if (action.mayAttemptAt(now)) {
-                attempts.submit(action.id(), whileRunning(() -> completion.attempt(handler, action)));
+                attempts.submit(action.id(), skippedIfStopped(() -> completion.attempt(handler, action)));
             }
             ends.add(attempts.endOf(action.id()));
         }
         return ends;
     }
 
-    private Runnable whileRunning(Runnable task) {
+    /** Returns a task that does nothing if the worker has stopped by the time that its turn comes. */
+    private Runnable skippedIfStopped(Runnable task) {
         return () -> {
             if (isRunning()) {
                 task.run();
@@ -143,11 +146,20 @@ public final class ActionWorker extends PhasedLifecycle {
 
     /** Probes the watched branches that have ended here. One whose probe cannot start yet stays watched. */
     private void probeEndedBranches() {
-        watched.keySet().removeIf(transaction -> !branches.isBusyWith(transaction) && submitProbe(transaction));
+        for (TransactionId transaction : watched.keySet()) {
+            if (branches.isBusyWith(transaction)) {
+                continue;
+            }
+            boolean submitted = submitProbe(transaction);
+            if (submitted) {
+                watched.remove(transaction);
+            }
+        }
     }
 
+    /** Returns false if the transaction already has a probe, or too many probes are waiting. */
     private boolean submitProbe(TransactionId transaction) {
-        return probes.submit(transaction, whileRunning(() -> probe(transaction)));
+        return probes.submit(transaction, skippedIfStopped(() -> probe(transaction)));
     }
 
     /**
@@ -167,7 +179,7 @@ public final class ActionWorker extends PhasedLifecycle {
             Instant now = Instant.now();
             // The delay grows with the age, so that a branch that stays in doubt is probed less and less often.
             Duration age = Duration.between(actions.getFirst().createdAt(), now);
-            journal.postpone(transaction, now.plus(settings.withinLimits(age)));
+            journal.postpone(transaction, now.plus(settings.clampDelay(age)));
         }
     }
 
@@ -184,7 +196,8 @@ public final class ActionWorker extends PhasedLifecycle {
                 .map(Backlog::handler)
                 .filter(name -> handlers.named(name).isEmpty())
                 .toList();
-        if (!status.unknownHandlers().containsAll(unknown)) {
+        boolean loggedBefore = status.unknownHandlers().containsAll(unknown);
+        if (!loggedBefore) {
             LOG.error(
                     "The journal contains actions whose handler is not a bean of this instance. They stay pending"
                             + " until an instance has a handler with that name: handlers={}",

@@ -113,7 +113,7 @@ public final class JournaledActions implements ActionRunner {
     /** Runs an ordinary action. The caller's transactions are suspended while its handler reserves. */
     private @Nullable Object runWithoutLock(WritingUnit unit, NamedHandler handler, String storedArgument) {
         Intent intent = admit(unit, handler, storedArgument);
-        journalOf(unit).writeIntent(unit.access(), intent, null);
+        journalOf(unit).writeIntent(unit.access(), intent, /* lockKey= */ null);
         Object result = units.callOutside(() -> handler.reserve(intent.id(), storedArgument));
         writeResult(unit, handler, intent, result);
         return result;
@@ -124,6 +124,7 @@ public final class JournaledActions implements ActionRunner {
             WritingUnit unit, NamedHandler handler, String storedArgument, Lock lock, Function<UUID, R> reserve) {
         Intent intent = admit(unit, handler, storedArgument);
         ActionJournal journal = journalOf(unit);
+        // awaitLock calls the function once, on this thread, and includes its wait in deadlock detection.
         unit.access().awaitLock(reportHolder -> writeLockedIntent(journal, unit, intent, lock, reportHolder));
         Object result = handler.reserveWith(intent.id(), () -> reserve.apply(intent.id()));
         writeResult(unit, handler, intent, result);
@@ -174,7 +175,8 @@ public final class JournaledActions implements ActionRunner {
             } catch (DuplicateKeyException | CannotAcquireLockException failure) {
                 Optional<TransactionId> holder = journal.holderOf(lock.key());
                 holder.ifPresent(reportHolder);
-                if (holder.equals(Optional.of(unit.transaction()))) {
+                boolean heldBySelf = holder.equals(Optional.of(unit.transaction()));
+                if (heldBySelf) {
                     throw lock.heldBySameTransaction().get();
                 }
                 if (until.isOver() || cannotCommit(unit)) {
@@ -187,6 +189,7 @@ public final class JournaledActions implements ActionRunner {
         }
     }
 
+    /** Returns whether the work must not commit, for example as a deadlock's victim, so that waiting is futile. */
     private static boolean cannotCommit(WritingUnit unit) {
         return unit.access().violation() != null;
     }

@@ -50,8 +50,10 @@ public final class CachePostProcessor implements BeanPostProcessor {
             Cache values,
             @Nullable Cache versions) {}
 
+    /** The versioned caches. Looking up a missing one {@linkplain #assemble assembles} and checks it. */
     private final ConcurrentLruCache<Parts, Cache> assembled =
             new ConcurrentLruCache<>(MAX_RETAINED_CACHES, this::assemble);
+
     private final boolean sdkActive;
     private final Set<String> names;
     private final CallerContext context;
@@ -98,7 +100,10 @@ public final class CachePostProcessor implements BeanPostProcessor {
         return proxy.getProxy(CachePostProcessor.class.getClassLoader());
     }
 
-    /** A manager resets its own caches directly, so a reset in a transaction would not be repeated after the commit. */
+    /**
+     * Clears through each {@link VersionedCache}, which waits for the outcome of a transaction. The manager's own reset
+     * bypasses it, so a value that is cached between that reset and the commit would stay.
+     */
     private void clearVersionedCaches(CacheManager manager, String managerName) {
         for (String name : names) {
             Cache cache = versioned(manager, managerName, name);
@@ -125,6 +130,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
         return proxy;
     }
 
+    /** Returns the cache that the application receives for a name, or null if the manager has no such cache. */
     private @Nullable Cache versioned(CacheManager manager, String managerName, String name) {
         Cache values = manager.getCache(name);
         boolean alreadyVersioned = TypedCache.unwrap(values) != null; // The manager delegates to another bean.
@@ -170,6 +176,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
         @Override
         public boolean isInDistributedTransaction() {
+            // A test that disables the SDK has another runner, and only local transactions.
             return TransactionContext.current() != null
                     && actions.get() instanceof JournaledActions journaled
                     && journaled.isInDistributedTransaction();

@@ -30,8 +30,8 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProvider {
 
     /**
-     * The one text for all keys whose converter is hidden. Any two of them may denote the same entry, so they share a
-     * version, and an eviction of one invalidates all.
+     * The one text for all keys that need the cache's key converter, if a decorator hides that converter. Any two of
+     * them may denote the same entry, so they share a version, and an eviction of one invalidates all.
      */
     private static final String ANY_KEY = "assent-any-key";
 
@@ -85,11 +85,12 @@ sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProv
 
     @Override
     public Optional<Cache> withPrefix(String prefix) {
-        return Optional.ofNullable(underlying)
-                .filter(cache -> !prefixOf(cache).equals(prefix))
-                .map(cache -> new RedisCacheManager(
-                                writer, cache.getCacheConfiguration().computePrefixWith(name -> prefix))
-                        .getCache(cache.getName()));
+        if (underlying == null || prefixOf(underlying).equals(prefix)) {
+            return Optional.empty();
+        }
+        RedisCacheConfiguration settings = underlying.getCacheConfiguration().computePrefixWith(name -> prefix);
+        // The constructor of RedisCache is protected, so a manager creates the view.
+        return Optional.ofNullable(new RedisCacheManager(writer, settings).getCache(underlying.getName()));
     }
 
     @Override
@@ -132,7 +133,10 @@ sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProv
         return true;
     }
 
-    /** Only a cache that consists of Spring's own classes has a location, and is known to report an outage. */
+    /**
+     * The application's code could report an outage as a miss. Such code is ruled out only if the cache has a
+     * {@linkplain UndecoratedRedisProvider#location location}, because it then consists of Spring's own classes.
+     */
     @Override
     public boolean mayHideOutage() {
         return location().isEmpty();
@@ -168,8 +172,9 @@ sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProv
 
         static boolean readsFromReplicas(LettuceConnectionFactory factory) {
             ReadFrom source = factory.getClientConfiguration().getReadFrom().orElse(ReadFrom.UPSTREAM);
-            return Stream.of(ReadFrom.UPSTREAM, ReadFrom.UPSTREAM_PREFERRED)
-                    .noneMatch(primary -> primary.getClass().isInstance(source));
+            boolean prefersPrimary = Stream.of(ReadFrom.UPSTREAM, ReadFrom.UPSTREAM_PREFERRED)
+                    .anyMatch(primary -> primary.getClass().isInstance(source));
+            return !prefersPrimary;
         }
     }
 }

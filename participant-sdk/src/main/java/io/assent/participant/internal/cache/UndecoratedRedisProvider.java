@@ -47,6 +47,7 @@ final class UndecoratedRedisProvider extends RedisProvider {
         return isSpringClass(redis) && hasTtlFunction() ? loadWithTtlFunction(key, loader) : cache.get(key, loader);
     }
 
+    /** Returns whether the application computes the time to live of each entry, instead of setting a fixed one. */
     private boolean hasTtlFunction() {
         return !(settings().getTtlFunction() instanceof FixedDurationTtlFunction);
     }
@@ -99,20 +100,25 @@ final class UndecoratedRedisProvider extends RedisProvider {
         return settings().getKeySerializationPair().write("*").equals(StandardCharsets.UTF_8.encode("*"));
     }
 
-    /** Falls back to SCAN, because many servers deny the KEYS command that Spring uses by default. */
+    /**
+     * Clears the cache in Spring's way, which by default uses the KEYS command. Uses SCAN instead if that fails,
+     * because many servers deny KEYS, or if Spring's pattern would match the wrong keys.
+     */
     @Override
     public void clear(Cache cache) {
         boolean canScan = location().isPresent(); // A scan goes straight to the server, past any application code.
         if (!canScan) {
             cache.invalidate();
-        } else if (WILDCARD.matcher(prefixOf(redis)).find()) {
+            return;
+        }
+        if (WILDCARD.matcher(prefixOf(redis)).find()) {
             clearByScan(); // Spring's pattern would take these characters of the prefix for wildcards.
-        } else {
-            try {
-                cache.invalidate();
-            } catch (DataAccessException e) {
-                clearByScan();
-            }
+            return;
+        }
+        try {
+            cache.invalidate();
+        } catch (DataAccessException e) {
+            clearByScan(); // The server may have denied KEYS.
         }
     }
 

@@ -71,13 +71,13 @@ final class VersionedCache implements Cache {
 
     private final Cache values;
     private final Versions versions;
-    private final CacheProvider provider;
+    private final CacheProvider valuesProvider;
     private final Invalidations invalidations;
 
     VersionedCache(Cache values, Cache versions, Invalidations invalidations) {
         this.values = values;
         this.versions = new Versions(versions);
-        this.provider = CacheProvider.of(values);
+        this.valuesProvider = CacheProvider.of(values);
         this.invalidations = invalidations;
     }
 
@@ -138,6 +138,10 @@ final class VersionedCache implements Cache {
         return TransactionContext.current() == null && !TransactionSynchronizationManager.isActualTransactionActive();
     }
 
+    private static boolean isInsideLoader() {
+        return NESTED_LOADS.get() != null;
+    }
+
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     private <T> @Nullable T getWithoutFilling(Object key, Callable<T> loader) {
         ValueWrapper cached = get(key);
@@ -148,11 +152,12 @@ final class VersionedCache implements Cache {
         }
     }
 
+    /** Returns the stored value, or else runs the loader as the outermost one of this thread and stores its result. */
     private <T> @Nullable T getOrFill(Object key, Callable<T> loader) {
         Object valueKey = obtainValueKey(key);
         AtomicBoolean loadedNull = new AtomicBoolean();
         try {
-            return provider.load(values, valueKey, () -> {
+            return valuesProvider.load(values, valueKey, () -> {
                 NESTED_LOADS.set(new HashMap<>());
                 try {
                     T value = loader.call();
@@ -172,7 +177,10 @@ final class VersionedCache implements Cache {
         }
     }
 
-    /** Loads a value for another loader. The result is reused only until that loader returns. */
+    /**
+     * Loads a value for another loader. The result is reused only until that loader returns, and only while the key
+     * keeps its version, so an invalidation in between causes another load.
+     */
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     private <T> @Nullable T getNested(Object key, Callable<T> loader, Map<Object, @Nullable Object> results) {
         try {
@@ -193,7 +201,7 @@ final class VersionedCache implements Cache {
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        if (!mayFill() || NESTED_LOADS.get() != null) {
+        if (!mayFill() || isInsideLoader()) {
             return loader.get();
         }
         AtomicReference<@Nullable CompletableFuture<T>> started = new AtomicReference<>();
@@ -202,11 +210,17 @@ final class VersionedCache implements Cache {
             started.set(loading);
             return loading;
         });
-        // As in getOrFill, the caller receives a null that the cache has refused to store.
-        return stored.exceptionallyCompose(failure -> {
-            CompletableFuture<T> loaded = started.get();
-            return loaded != null && hasReturnedNull(loaded) ? loaded : CompletableFuture.failedFuture(failure);
-        });
+        return stored.exceptionallyCompose(failure -> nullOrFailure(started.get(), failure));
+    }
+
+    /**
+     * Handles a failed retrieval. As in {@link #getOrFill}, the caller receives a null that the cache has refused to
+     * store.
+     *
+     * @param load the loader's result, or null if the cache has failed before it called the loader
+     */
+    private static <T> CompletableFuture<T> nullOrFailure(@Nullable CompletableFuture<T> load, Throwable failure) {
+        return load != null && hasReturnedNull(load) ? load : CompletableFuture.failedFuture(failure);
     }
 
     private static boolean hasReturnedNull(CompletableFuture<?> load) {
@@ -215,7 +229,7 @@ final class VersionedCache implements Cache {
 
     /** Returns the key of the stored value, or null if the key has no version or this thread must not read it. */
     private @Nullable Object findValueKey(Object key) {
-        if (invalidations.isInDistributedTransaction() || NESTED_LOADS.get() != null) {
+        if (invalidations.isInDistributedTransaction() || isInsideLoader()) {
             return null;
         }
         StringBuilder combined = new StringBuilder();
@@ -226,14 +240,15 @@ final class VersionedCache implements Cache {
             }
             combined.append(version);
         }
-        return provider.valueKey(combined.toString(), key);
+        return valuesProvider.valueKey(combined.toString(), key);
     }
 
     /** Returns the key under which the value is stored, after creating its version if there is none. */
     private Object obtainValueKey(Object key) {
-        return provider.valueKey(obtainVersion(key), key);
+        return valuesProvider.valueKey(obtainVersion(key), key);
     }
 
+    /** Returns the concatenated versions of a key's {@linkplain #textsOf texts}, after creating the missing ones. */
     private String obtainVersion(Object key) {
         return textsOf(key).stream().map(versions::obtain).collect(Collectors.joining());
     }
@@ -257,7 +272,7 @@ final class VersionedCache implements Cache {
     @Override
     public void clear() {
         // The values become unreachable. Clearing them too would wait for loads in progress.
-        removeVersion(null);
+        removeVersion(/* keyText= */ null);
     }
 
     /** Removes the version of a key, or all versions if it is null, at the time that the transaction requires. */
@@ -266,18 +281,22 @@ final class VersionedCache implements Cache {
             invalidations.removeAfterOutcome(versions, keyText);
             return;
         }
-        // Until a local transaction has committed, another thread can cache the old value, so remove it again then.
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isSynchronizationActive()) {
-            Executor forTenant = invalidations.captureTenant();
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public void afterCompletion(int status) {
-                    forTenant.execute(() -> versions.remove(keyText));
-                }
-            });
+            removeAgainAfterLocalTransaction(keyText);
         }
         versions.remove(keyText);
+    }
+
+    /** Until a local transaction has committed, another thread can read the old value and cache it again. */
+    private void removeAgainAfterLocalTransaction(@Nullable String keyText) {
+        Executor forTenant = invalidations.captureTenant();
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                forTenant.execute(() -> versions.remove(keyText));
+            }
+        });
     }
 
     /**
@@ -291,7 +310,8 @@ final class VersionedCache implements Cache {
         Stream<String> printed = HAS_USABLE_TO_STRING.get(key.getClass())
                 ? Stream.of(versions.provider().textOf(key))
                 : Stream.empty();
-        List<String> texts = Stream.concat(printed, provider.convert(key).stream())
+        Stream<String> converted = valuesProvider.convert(key).stream();
+        List<String> texts = Stream.concat(printed, converted)
                 .map(text -> text.substring(0, Math.min(text.length(), MAX_KEY_LENGTH)))
                 .distinct()
                 .toList();

@@ -61,20 +61,28 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         throw new IllegalArgumentException("The action \"" + NAME + "\" can only be run through TransactionalFiles.");
     }
 
-    /** Stages new content, or a deletion if the content is null. */
-    Staged stage(UUID id, Change change, @Nullable ContentSource content) {
+    Staged stageContent(UUID id, Change change, ContentSource content) {
+        return stage(id, change, content);
+    }
+
+    Staged stageDeletion(UUID id, Change change) {
+        return stage(id, change, /* content= */ null);
+    }
+
+    /** Durably creates the action's directory, and stages new content in it, or a deletion if the content is null. */
+    private Staged stage(UUID id, Change change, @Nullable ContentSource content) {
         Path target = root.resolve(change.path());
         try {
             Path directory = Files.createDirectory(area.directoryOf(id));
             Path stagedFile = directory.resolve(target.getFileName());
-            area.requireCurrent();
-            boolean targetExists = exists(target);
+            area.requireCurrentVolume();
+            boolean targetExists = isExistingFile(target);
             if (targetExists) {
                 FilePermissions.requireReplaceable(target, directory);
             }
             Staged staged = content == null
-                    ? stageDeletion(id, target, stagedFile, targetExists)
-                    : stageContent(id, target, stagedFile, targetExists, content);
+                    ? prepareDeletion(id, target, stagedFile, targetExists)
+                    : writeContent(id, target, stagedFile, targetExists, content);
             DurableFiles.sync(directory);
             DurableFiles.sync(parentOf(directory));
             return staged;
@@ -83,16 +91,16 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         }
     }
 
-    /** A deletion needs no staged file, unless there is nothing to delete. The file then marks it as done. */
-    private static Staged stageDeletion(UUID id, Path target, Path stagedFile, boolean targetExists)
+    /** If there is nothing to delete, creates the staged file, which tells confirm that the deletion is done. */
+    private static Staged prepareDeletion(UUID id, Path target, Path stagedFile, boolean targetExists)
             throws IOException {
         if (!targetExists) {
             createStagedFile(id, target, stagedFile);
         }
-        return new Staged(null);
+        return new Staged(/* checksum= */ null);
     }
 
-    private Staged stageContent(UUID id, Path target, Path stagedFile, boolean targetExists, ContentSource content)
+    private Staged writeContent(UUID id, Path target, Path stagedFile, boolean targetExists, ContentSource content)
             throws IOException {
         createStagedFile(id, target, stagedFile);
         // The file is opened first, because the target's permissions may not allow writing.
@@ -110,7 +118,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
     }
 
     /** Unlike {@link Files#exists}, this fails if the file system rejects the path. */
-    private static boolean exists(Path target) throws IOException {
+    private static boolean isExistingFile(Path target) throws IOException {
         try {
             return Files.readAttributes(target, BasicFileAttributes.class).isRegularFile();
         } catch (NoSuchFileException e) {
@@ -136,7 +144,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         Path target = root.resolve(change.path());
         try {
             Path stagedFile = area.directoryOf(id).resolve(target.getFileName());
-            area.requireCurrent();
+            area.requireCurrentVolume();
             String checksum = staged.checksum();
             if (checksum == null) {
                 applyDeletion(change, stagedFile, target);
@@ -146,7 +154,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
             if (Files.exists(parentOf(target))) {
                 DurableFiles.sync(parentOf(target));
             }
-            area.recordChange();
+            area.advanceRevision();
             area.remove(id);
         } catch (IOException e) {
             throw failure("replace", change, e);
@@ -161,7 +169,8 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         try {
             Files.move(stagedFile, target, StandardCopyOption.ATOMIC_MOVE);
         } catch (NoSuchFileException e) {
-            if (Files.exists(stagedFile)) {
+            boolean lacksTargetDirectory = Files.exists(stagedFile); // The source exists, so it is not what is missing.
+            if (lacksTargetDirectory) {
                 throw missingDirectory(e);
             }
             requireApplied(change, target, checksum);
@@ -175,10 +184,11 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         try {
             Files.move(target, stagedFile, StandardCopyOption.ATOMIC_MOVE);
         } catch (NoSuchFileException e) {
+            // Either the file is already gone, or a directory is missing and the deletion must be retried.
             if (isDeletionPending(stagedFile) && mayStillExist(target)) {
                 throw missingDirectory(e);
             }
-            requireApplied(change, target, null);
+            requireApplied(change, target, /* checksum= */ null);
         }
     }
 

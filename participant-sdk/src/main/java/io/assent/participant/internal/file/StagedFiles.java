@@ -45,7 +45,9 @@ public final class StagedFiles implements TransactionalFiles {
     private final Set<InputStream> consumed =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
+    /** The state of each file when a transaction {@linkplain #resolve resolved} it, to read it without a lock. */
     private final ResolvedFiles resolved = new ResolvedFiles();
+
     private final FileRoot root;
     private final FileChanges changes;
     private final ActionRunner actions;
@@ -60,7 +62,7 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void write(String path, InputStream content) {
-        stage(path, target -> takeContent(content));
+        stageContent(path, target -> takeContent(content));
     }
 
     /**
@@ -71,7 +73,8 @@ public final class StagedFiles implements TransactionalFiles {
     private InputStream takeContent(InputStream content) throws IOException {
         PushbackInputStream checked = new PushbackInputStream(content);
         int first = checked.read();
-        if (first >= 0) {
+        boolean hasContent = first >= 0;
+        if (hasContent) {
             checked.unread(first);
             consumed.add(content);
             return checked;
@@ -107,14 +110,15 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void update(String path, Function<Optional<byte[]>, byte[]> change) {
-        stage(path, target -> new ByteArrayInputStream(change.apply(changes.read(target))));
+        stageContent(path, target -> new ByteArrayInputStream(change.apply(changes.read(target))));
     }
 
     @Override
     public void delete(String path) {
         runLocked(path, (id, change) -> {
+            // If the file has been replaced since this transaction resolved it, deleting it would lose the new content.
             resolved.requireUnchanged(change.path(), root.resolve(path));
-            return changes.stage(id, change, null);
+            return changes.stageDeletion(id, change);
         });
     }
 
@@ -131,7 +135,7 @@ public final class StagedFiles implements TransactionalFiles {
         runLocked(target, (id, change) -> {
             stageDeletionOfSource(source);
             try (InputStream content = Files.newInputStream(file)) {
-                return changes.stage(id, change, unused -> content);
+                return changes.stageContent(id, change, unused -> content);
             } catch (IOException | RuntimeException e) {
                 throw new UncheckedIOException(
                         "Failed to move the file \"" + source + "\": " + e,
@@ -147,13 +151,13 @@ public final class StagedFiles implements TransactionalFiles {
         return location;
     }
 
-    private void stage(String path, FileChanges.ContentSource content) {
-        runLocked(path, (id, change) -> changes.stage(id, change, content));
+    private void stageContent(String path, FileChanges.ContentSource content) {
+        runLocked(path, (id, change) -> changes.stageContent(id, change, content));
     }
 
     /** Unlike {@link #delete}, this accepts a file that has changed, because a move copies its current content. */
     private void stageDeletionOfSource(String path) {
-        runLocked(path, (id, change) -> changes.stage(id, change, null));
+        runLocked(path, (id, change) -> changes.stageDeletion(id, change));
     }
 
     /** Locks the path, and then calls the function that stages its change with the ID of the new action. */

@@ -66,6 +66,7 @@ public final class StagingArea implements SmartLifecycle {
      * @param cleanUp whether to remove directories that belong to no action in the journal
      */
     public static StagingArea open(FileRoot root, ActionJournal journal, boolean cleanUp) {
+        // Only the first start creates a volume. Later ones read its name from the database.
         String volume = journal.sharedValue(
                 "file-volume", () -> createVolume(root, UUID.randomUUID().toString()));
         Path directory = root.staging().resolve(volume);
@@ -88,14 +89,14 @@ public final class StagingArea implements SmartLifecycle {
     }
 
     /** Fails if the root is an outdated copy of the volume. */
-    void requireCurrent() throws IOException {
+    void requireCurrentVolume() throws IOException {
         if (revision != null) {
             revision.requireCurrent();
         }
     }
 
     /** Records that a change has been applied, which outdates all copies of the volume. */
-    void recordChange() throws IOException {
+    void advanceRevision() throws IOException {
         if (revision != null) {
             revision.advance();
         }
@@ -124,6 +125,7 @@ public final class StagingArea implements SmartLifecycle {
     /** Durably removes the directory of an action, if it exists. */
     void remove(UUID action) throws IOException {
         Path staged = directoryOf(action);
+        // A concurrent attempt can delete a file first, which ends this attempt's deletion halfway.
         while (Files.exists(staged)) {
             try {
                 FileSystemUtils.deleteRecursively(staged);

@@ -159,7 +159,7 @@ public class ActionJournal {
                     intent.argument(),
                     millis(intent.createdAt()),
                     millis(intent.nextAttemptAt()),
-                    Objects.requireNonNullElse(lockKey, ""));
+                    Objects.requireNonNullElse(lockKey, "")); // The statement turns an empty key into NULL.
             return true;
         });
     }
@@ -170,7 +170,7 @@ public class ActionJournal {
      * cancelled. Fails if the branch no longer accepts work.
      */
     private static void ensureBranchRow(BranchAccess branch, Intent intent) {
-        try (Connection connection = ((BranchSession) branch).open(null)) {
+        try (Connection connection = openConnection(branch)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
             XaSession unused = XaSession.of(connection); // Inserts the row if it is still deferred.
         } catch (SQLException e) {
@@ -178,9 +178,14 @@ public class ActionJournal {
         }
     }
 
+    /** Returns a handle of the branch's own connection, whose statements commit or roll back with the branch. */
+    private static Connection openConnection(BranchAccess branch) throws SQLException {
+        return ((BranchSession) branch).open(/* user= */ null);
+    }
+
     /** Writes the result inside the branch. */
     public void writeResult(BranchAccess branch, Intent intent, String result) {
-        try (Connection connection = ((BranchSession) branch).open(null)) {
+        try (Connection connection = openConnection(branch)) {
             Sql.execute(
                     connection,
                     "INSERT INTO " + results + " (transaction_id, action_id, result_json) VALUES (?, ?, ?)",
@@ -310,17 +315,18 @@ public class ActionJournal {
         if (oldest.size() < limit) {
             return new Troubled(oldest, oldest.size(), listedAsFailed); // The list is complete, so it gives the counts.
         }
-        String query = "SELECT COUNT(*), COUNT(NULLIF(a.failed, 0)) FROM " + intents + " a" + condition;
-        Troubled counted = read(connection -> Sql.rows(
-                        connection,
-                        ALL_ROWS,
-                        row -> new Troubled(oldest, row.getLong(1), row.getLong(2)),
-                        query,
-                        names))
-                .getFirst();
+        Counts counts = count(condition, names);
         // Listed actions may have completed between the two queries.
-        return new Troubled(
-                oldest, Math.max(counted.total(), oldest.size()), Math.max(counted.failed(), listedAsFailed));
+        return new Troubled(oldest, Math.max(counts.total(), oldest.size()), Math.max(counts.failed(), listedAsFailed));
+    }
+
+    private record Counts(long total, long failed) {}
+
+    private Counts count(String condition, String... values) {
+        String query = "SELECT COUNT(*), COUNT(NULLIF(a.failed, 0)) FROM " + intents + " a" + condition;
+        Sql.RowReader<Counts> counts = row -> new Counts(row.getLong(1), row.getLong(2));
+        return read(connection -> Sql.rows(connection, ALL_ROWS, counts, query, values))
+                .getFirst();
     }
 
     private List<PendingAction> select(int limit, String condition, String... values) {
@@ -330,16 +336,17 @@ public class ActionJournal {
     }
 
     private static PendingAction pendingAction(ResultSet row) throws SQLException {
+        TransactionId transaction = TransactionId.parse(row.getString(1));
+        UUID id = UUID.fromString(row.getString(2));
+        String handler = row.getString(3);
+        boolean hasResult = row.getString(4) != null;
+        Instant createdAt = Instant.ofEpochMilli(row.getLong(5));
+        int attempts = row.getInt(6);
+        Instant nextAttemptAt = Instant.ofEpochMilli(row.getLong(7));
+        boolean failed = row.getInt(8) != 0;
+        String lastError = row.getString(9);
         return new PendingAction(
-                TransactionId.parse(row.getString(1)),
-                UUID.fromString(row.getString(2)),
-                row.getString(3),
-                row.getString(4) != null,
-                Instant.ofEpochMilli(row.getLong(5)),
-                row.getInt(6),
-                Instant.ofEpochMilli(row.getLong(7)),
-                row.getInt(8) != 0,
-                row.getString(9));
+                transaction, id, handler, hasResult, createdAt, attempts, nextAttemptAt, failed, lastError);
     }
 
     /** Returns the backlog of each handler that has actions. */
@@ -362,6 +369,7 @@ public class ActionJournal {
         return translating("read the action journal", () -> transactions.read(query));
     }
 
+    /** Runs the work in a transaction of its own, outside any branch, and commits it. */
     private <T> T write(String operation, LocalTransactions.Work<T> work) {
         try {
             return transactions.run(work);
@@ -382,6 +390,7 @@ public class ActionJournal {
         return Long.toString(time.toEpochMilli());
     }
 
+    /** Runs the work, and reports a checked exception as a {@link DataAccessException}. */
     private static <T> T translating(String operation, ThrowingSupplier<T> work) {
         return work.get((message, cause) -> failure(operation, cause));
     }
