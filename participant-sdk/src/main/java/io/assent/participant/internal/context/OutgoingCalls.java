@@ -96,26 +96,27 @@ public final class OutgoingCalls {
     /**
      * Records a response which confirms that its request has neither made nor read changes.
      *
-     * @param reports how often the response reports a branch
+     * @param reportsInResponse how often the response reports a branch
      */
-    public synchronized void confirmUnchanged(int reports) {
+    public synchronized void confirmUnchanged(int reportsInResponse) {
         unconfirmedRequests--;
-        confirmedReports += reports;
+        confirmedReports += reportsInResponse;
     }
 
-    /** Returns whether any request may have made or read changes. */
+    /** Returns whether a request that this class has seen may have made or read changes. */
     public synchronized boolean mayHaveUsedChanges() {
         return unconfirmedRequests > 0;
     }
 
     /**
-     * Returns whether every call is confirmed as unchanged.
+     * Returns whether every call is confirmed as unchanged, including those that this class has not seen.
      *
-     * @param reports how often any response has reported a branch. A surplus comes from calls that this class has not
+     * @param totalReports how often any response has reported a branch. A surplus comes from calls that this class has not
      *     seen, such as those of the application's own HTTP client, which may have written
      */
-    synchronized boolean areAllConfirmedUnchanged(int reports) {
-        return unconfirmedRequests == 0 && reports == confirmedReports;
+    synchronized boolean areAllConfirmedUnchanged(int totalReports) {
+        boolean hasUnseenCalls = totalReports != confirmedReports;
+        return !mayHaveUsedChanges() && !hasUnseenCalls;
     }
 
     /** Records that a call to the given host may have changed data. */

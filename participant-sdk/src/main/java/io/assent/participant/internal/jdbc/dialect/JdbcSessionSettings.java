@@ -49,7 +49,7 @@ public final class JdbcSessionSettings implements SessionSettings {
     }
 
     @Override
-    public boolean selectsData() {
+    public boolean hasSelectedTenant() {
         return saved;
     }
 }

@@ -16,7 +16,7 @@ public interface SessionSettings {
     void saveBefore(SqlText sql) throws SQLException;
 
     /** Returns whether a changed setting can affect which rows a statement reads or writes, unlike a timeout. */
-    boolean selectsData();
+    boolean hasSelectedTenant();
 
     /** Called where a local transaction that has changed data would commit. */
     default void beforeCommit() throws SQLException {}

@@ -182,16 +182,46 @@ final class DynamicRouter {
         if (participant == null) {
             return;
         }
+        checkDsTransactional(connection, participant, sql);
+        String key = currentKey();
+        boolean keyHasChanged = !key.equals(openedWith);
+        if (keyHasChanged && sdkIgnoresKey(connection, key)) {
+            checkIgnoredKey(key, openedWith, participant, connection, sql);
+        }
+    }
+
+    /** Rejects a write that {@code @DSTransactional} would commit apart from the branch or the saga step. */
+    private static void checkDsTransactional(Connection connection, WatchedDataSource participant, String sql) {
         if (isInDsTransactional()
                 && writesNeedSpringTransaction(connection, participant)
                 && SqlEffect.of(sql) == SqlEffect.CHANGES) {
             throw dsTransactionalError();
         }
-        String key = currentKey();
-        boolean keyHasChanged = !key.equals(openedWith);
-        if (keyHasChanged && !keepsItsDatabaseAnyway(connection, key)) {
-            checkIgnoredKey(key, openedWith, participant, connection, sql);
+    }
+
+    /** Returns whether a write made now would have to be part of the Spring transaction of a branch or a saga step. */
+    private static boolean writesNeedSpringTransaction(Connection connection, WatchedDataSource participant) {
+        if (RoutedConnection.isEnclosed(connection)) {
+            return true; // One of the SDK's annotations has begun that transaction.
         }
+        if (TransactionContext.current() == null) {
+            return WriteConfinement.awaitsFirstWrite(); // True while a saga step is about to insert its record.
+        }
+        boolean writeIsIndependent = participant.outsideRules().mayChange();
+        return !writeIsIndependent;
+    }
+
+    /**
+     * Returns whether the statement uses this connection only because of the SDK's transaction. Outside that, the
+     * application has chosen the database when it took the connection. The same holds for a connection in auto-commit
+     * mode, once the thread has no key any more.
+     */
+    private static boolean sdkIgnoresKey(Connection connection, String key) throws SQLException {
+        if (!RoutedConnection.isEnclosed(connection)) {
+            return false;
+        }
+        boolean chosenByApplication = key.equals(PRIMARY) && connection.getAutoCommit();
+        return !chosenByApplication;
     }
 
     /**
@@ -213,27 +243,6 @@ final class DynamicRouter {
         if (!participant.canReplace(selected, actual, connection, sql)) {
             throw otherDatabaseError(key, participant);
         }
-    }
-
-    /** Returns whether a write made now would have to be part of the Spring transaction of a branch or a saga step. */
-    private static boolean writesNeedSpringTransaction(Connection connection, WatchedDataSource participant) {
-        if (RoutedConnection.isEnclosed(connection)) {
-            return true; // One of the SDK's annotations has begun that transaction.
-        }
-        if (TransactionContext.current() == null) {
-            return WriteConfinement.awaitsFirstWrite(); // True while a saga step is about to insert its record.
-        }
-        boolean writeIsIndependent = participant.outsideRules().mayChange();
-        return !writeIsIndependent;
-    }
-
-    /**
-     * Returns whether the statement would use this connection without the SDK too. Outside the SDK's transactions, the
-     * application has chosen the database when it took the connection. The same holds for a connection in auto-commit
-     * mode, once the thread has no key any more.
-     */
-    private static boolean keepsItsDatabaseAnyway(Connection connection, String key) throws SQLException {
-        return !RoutedConnection.isEnclosed(connection) || (key.equals(PRIMARY) && connection.getAutoCommit());
     }
 
     private DataSource primaryPool() {

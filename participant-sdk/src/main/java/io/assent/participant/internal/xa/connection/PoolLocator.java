@@ -141,6 +141,14 @@ public final class PoolLocator {
                 || declaringClass.startsWith("org.springframework.jdbc.datasource.Abstract")) {
             return false;
         }
-        return PoolSettings.of(dataSource).url() != null || DataSourceChain.holdsDataSource(type);
+        return isPool(dataSource) || isWrapper(type);
+    }
+
+    private static boolean isPool(DataSource dataSource) {
+        return PoolSettings.of(dataSource).url() != null;
+    }
+
+    private static boolean isWrapper(Class<?> type) {
+        return DataSourceChain.holdsDataSource(type);
     }
 }

@@ -54,7 +54,7 @@ final class TenantSelection {
         if (sql.onlyConfigures()) {
             return;
         }
-        if (!settings.selectsData() && session.hasUnusedSelection()) {
+        if (reliesOnEarlierSelection(session)) {
             String problem = "an earlier local transaction selected a schema, role or parameter, which ended with it"
                     + " and does not apply to this statement. Add @Transactional to the @DistributedTransactional"
                     + " method, or select it in each transactional method";
@@ -62,6 +62,11 @@ final class TenantSelection {
             throw new WorkOutsideBranchException("The statement was rejected, because " + problem + ".");
         }
         progress = Progress.ACCESSED_DATA;
+    }
+
+    /** The {@link XaSession} outlives a unit, so it carries the fact that an earlier one has only selected a tenant. */
+    private boolean reliesOnEarlierSelection(XaSession session) {
+        return !settings.hasSelectedTenant() && session.hasUnusedSelection();
     }
 
     /** Called at the end of a unit that has selected a tenant. In an initiator, records whether the selection was unused. */

@@ -291,7 +291,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
 
     @Override
     public boolean hasSelectedData() {
-        return isUsed() && tenant().settings().selectsData();
+        return isUsed() && tenant().settings().hasSelectedTenant();
     }
 
     /** A database keeps the locks of a closed connection for as long as its statement runs, so that is ended first. */

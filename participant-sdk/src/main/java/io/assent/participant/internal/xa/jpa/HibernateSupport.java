@@ -168,7 +168,7 @@ public final class HibernateSupport implements OrmSupport {
     @Override
     public TransactionContext.Scope inheritFilters(Object resource) {
         SessionImplementor session = sessionOf(resource);
-        return session == null ? () -> {} : InheritedFilters.from(session);
+        return session == null ? () -> {} : InheritedFilters.bindSource(session);
     }
 
     /** Registers the listeners on which {@link #watchEntities} relies. */

@@ -21,7 +21,8 @@ public record InheritedFilters(UnitOfWorkTracker units) implements BeanPostProce
 
     private static final ThreadLocal<@Nullable SessionImplementor> SET_ASIDE = new ThreadLocal<>();
 
-    static TransactionContext.Scope from(SessionImplementor session) {
+    /** Makes the sessions that this thread creates inherit from the given one, until the result is closed. */
+    static TransactionContext.Scope bindSource(SessionImplementor session) {
         SessionImplementor before = SET_ASIDE.get();
         SET_ASIDE.set(session);
         return () -> SET_ASIDE.set(before);
@@ -39,13 +40,15 @@ public record InheritedFilters(UnitOfWorkTracker units) implements BeanPostProce
         return bean;
     }
 
-    /** As in Spring, a session that replaces a suspended transaction starts without filters. */
     private void copyTo(EntityManager created) {
         SessionImplementor source = SET_ASIDE.get();
-        if (source != null
-                && created instanceof SessionImplementor target
-                && target.getFactory() == source.getFactory()
-                && !units.hasSuspendedTransaction()) {
+        if (source == null) {
+            return;
+        }
+        if (units.hasSuspendedTransaction()) {
+            return; // As in Spring, a session that replaces a suspended transaction starts without filters.
+        }
+        if (created instanceof SessionImplementor target && target.getFactory() == source.getFactory()) {
             source.getLoadQueryInfluencers()
                     .getEnabledFilters()
                     .forEach((name, filter) -> copyParameters(filter, target.enableFilter(name)));

@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.xa.branch.BranchRead;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells data sources and caches which uncommitted changes the current thread's queries must see, and gives those queries
@@ -39,7 +40,7 @@ public record BranchVisibility(UnitOfWorkTracker units) {
             return false;
         }
         return switch (units.position()) {
-            case IN_UNIT -> units.entryInto(context) != EntryPoint.NONE;
+            case IN_UNIT -> threadMayUseBranch(context);
             case BETWEEN_UNITS, IN_REQUEST ->
                 units.participants().all().stream().anyMatch(each -> each.hasBranch(context));
             case NO_TRANSACTION, SUSPENDED_UNIT, INDEPENDENT, OTHER_THREAD -> false;
@@ -61,10 +62,19 @@ public record BranchVisibility(UnitOfWorkTracker units) {
      * request runs it with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED}. Without the SDK, they would have committed.
      */
     public boolean missesFinishedUnits(String participant) {
-        return units.position() == WorkPosition.INDEPENDENT
-                && !units.hasSuspendedTransaction()
-                && units.entryInto(TransactionContext.current()) != EntryPoint.NONE
+        return isIndependentBetweenUnits()
+                && threadMayUseBranch(TransactionContext.current())
                 && hasChanges(participant);
+    }
+
+    /** Within a unit or an initiating method, independent work would miss the changes without the SDK too. */
+    private boolean isIndependentBetweenUnits() {
+        return units.position() == WorkPosition.INDEPENDENT && !units.hasSuspendedTransaction();
+    }
+
+    /** Only the thread of a received request or of an initiating method may use the transaction's branch. */
+    private boolean threadMayUseBranch(@Nullable TransactionContext context) {
+        return units.entryInto(context) != EntryPoint.NONE;
     }
 
     /** Returns whether a query misses the changes of a received request, because it runs on another thread. */

@@ -100,7 +100,7 @@ final class PostgresSessionSettings implements SessionSettings {
     }
 
     @Override
-    public boolean selectsData() {
+    public boolean hasSelectedTenant() {
         return !saved.isEmpty()
                 && saved.keySet().stream()
                         .anyMatch(name -> isCustom(name) || name.equals(ROLE) || name.equals(SEARCH_PATH));
@@ -115,7 +115,7 @@ final class PostgresSessionSettings implements SessionSettings {
      */
     @Override
     public void beforeCommit() throws SQLException {
-        if (selectsData()) {
+        if (hasSelectedTenant()) {
             Sql.execute(connection, "SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED");
         }
     }
