@@ -47,10 +47,14 @@ final class DatabaseConfiguration {
                     recipe(ParticipantDatabase.Opened.class, () -> open(participant)),
                     recipe(
                             BranchResource.class,
-                            () -> participant.get(ParticipantDatabase.Opened.class).resource()),
+                            () -> participant
+                                    .get(ParticipantDatabase.Opened.class)
+                                    .resource()),
                     recipe(
                             Ledger.class,
-                            () -> participant.get(ParticipantDatabase.Opened.class).ledger()));
+                            () -> participant
+                                    .get(ParticipantDatabase.Opened.class)
+                                    .ledger()));
         }
     }
 

@@ -37,7 +37,8 @@ final class ParticipantBeans {
         Environment environment =
                 beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class);
         Set<String> additionalKeys = databaseKeys(environment);
-        return Stream.concat(Stream.of(MAIN_DATABASE_KEY), additionalKeys.stream().sorted())
+        return Stream.concat(
+                        Stream.of(MAIN_DATABASE_KEY), additionalKeys.stream().sorted())
                 .map(key -> new ParticipantBeans(beans, key))
                 .toList();
     }

@@ -173,8 +173,8 @@ class RouterEntriesTest {
 
             service.inBranch(() -> on("tenant", () -> service.insert("public")));
             schema.set("south");
-            service.distributed(
-                    () -> on("south", () -> service.branch(() -> on("tenant", () -> service.insert("south")))));
+            service.distributed(() ->
+                    on("south", () -> service.branch(() -> on("tenant", () -> service.insert("south")))));
 
             assertThatThrownBy(() -> service.inBranch(() -> on("tenant", () -> service.insert("rejected"))))
                     .hasStackTraceContaining("propagation = NOT_SUPPORTED");

@@ -144,7 +144,8 @@ public final class SagaCall implements AutoCloseable {
             updateDoubtAfterError(response);
         } else {
             // The called service has failed, but the application sees a successful status.
-            addOrReplaceDoubt(Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
+            addOrReplaceDoubt(
+                    Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
         }
     }
 

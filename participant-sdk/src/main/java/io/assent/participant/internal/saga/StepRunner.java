@@ -247,8 +247,8 @@ public final class StepRunner {
         Doubt.Subject step = call.subjectOfDoubt();
         innerCalls
                 .doubtIfLost(Doubt.Kind.TASK_FAILED)
-                .ifPresent(lost ->
-                        call.addOrReplaceDoubt(Doubt.Kind.FAILED_AFTER_CALL.about(step).certainIf(lost.certain())));
+                .ifPresent(lost -> call.addOrReplaceDoubt(
+                        Doubt.Kind.FAILED_AFTER_CALL.about(step).certainIf(lost.certain())));
         if (mayHaveCommitted(call, failure)) {
             call.addOrReplaceDoubt(Doubt.Kind.FAILED_AFTER_COMMIT.about(step).asCertain());
         }

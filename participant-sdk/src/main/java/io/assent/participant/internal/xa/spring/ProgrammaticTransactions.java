@@ -153,8 +153,8 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     private void beginNotSupported(DefaultTransactionStatus status, TransactionDefinition definition) {
-        Predicate<Fact> facts = new ThreadFacts(units, manager, definition)
-                .with(Fact.END_IS_OBSERVABLE, status::isNewSynchronization);
+        Predicate<Fact> facts =
+                new ThreadFacts(units, manager, definition).with(Fact.END_IS_OBSERVABLE, status::isNewSynchronization);
         Destination destination = Destination.of(Hook.MANAGER, units.position(), definition, facts);
         log.decided(destination, definition);
         if (destination == Destination.REJECT_UNOBSERVABLE_END) {

@@ -231,7 +231,8 @@ public final class XaParticipant {
     }
 
     private static BranchRefusedException rolledBackEarlier(TransactionId transaction, OwnMember member) {
-        String reason = member.abortReason().map(message -> " (" + message + ")").orElse("");
+        String reason =
+                member.abortReason().map(message -> " (" + message + ")").orElse("");
         String remedy = member.context().isInitiated()
                 ? "To continue after a failed NESTED transaction, add @Transactional to the initiating method"
                 : "A @Branch method can be retried only by a retry annotation, and not after"
