@@ -11,6 +11,7 @@ import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -146,13 +147,15 @@ public final class ActionWorker extends PhasedLifecycle {
 
     /** Probes the watched branches that have ended here. One whose probe cannot start yet stays watched. */
     private void probeEndedBranches() {
-        for (TransactionId transaction : watched.keySet()) {
+        Iterator<TransactionId> transactions = watched.keySet().iterator();
+        while (transactions.hasNext()) {
+            TransactionId transaction = transactions.next();
             if (branches.isBusyWith(transaction)) {
                 continue;
             }
             boolean submitted = submitProbe(transaction);
             if (submitted) {
-                watched.remove(transaction);
+                transactions.remove();
             }
         }
     }
