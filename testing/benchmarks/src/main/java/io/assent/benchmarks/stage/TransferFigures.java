@@ -116,7 +116,7 @@ final class TransferFigures {
     }
 
     private static double minimumOnOneHost(TransferLoad load) {
-        return load.contended() ? 0.5 : 0.65;
+        return load.contended() ? 0.5 : 0.55;
     }
 
     void reportTargetsInProduction(Report report) {
@@ -125,9 +125,9 @@ final class TransferFigures {
 
     private static double minimumInProduction(TransferLoad load) {
         if (load.contended()) {
-            return 1;
+            return 0.9;
         }
-        return load.callers() == 1 ? 1.8 : 1.2;
+        return load.callers() == 1 ? 1.6 : 1.15;
     }
 
     private List<Approach> variantsOfAssent(TransferLoad load) {

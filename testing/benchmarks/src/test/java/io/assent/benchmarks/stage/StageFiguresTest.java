@@ -61,7 +61,7 @@ class StageFiguresTest {
     @Test
     void aRunOfOrdersAloneReportsOnlyTheirTarget() {
         TransferFigures figures = new TransferFigures();
-        figures.add(ORDERS, Approach.ASSENT, transfers(55));
+        figures.add(ORDERS, Approach.ASSENT, transfers(50));
         figures.add(ORDERS, Approach.LAST_CALL, transfers(95));
         figures.add(ORDERS, Approach.SEATA_XA, transfers(100));
 
@@ -70,8 +70,8 @@ class StageFiguresTest {
 
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains(
-                        "Assent: orders per second relative to Seata XA, 16 callers | At least 0.65 x | 0.55 x | **No**",
-                        "At least 0.65 x | 0.95 x | Yes")
+                        "Assent: orders per second relative to Seata XA, 16 callers | At least 0.55 x | 0.50 x | **No**",
+                        "At least 0.55 x | 0.95 x | Yes")
                 .doesNotContain("per transfer", "transfers per second");
     }
 
