@@ -63,7 +63,7 @@ final class BranchReportingResponse extends InterceptedResponse {
     /** The parameters of {@code end} that {@link ReleasedCallers} need, or null until they are known. */
     private @Nullable String endParameters;
 
-    /** Whether the work of a failed optional call was undone or kept, or null if the caller is told neither. */
+    /** Whether the work of a failed optional call was undone or kept, or null if the response reports neither. */
     private OptionalWork.@Nullable Result optionalResult;
 
     /** Whether an error has replaced the application's response, whose body is then discarded. */
