@@ -17,6 +17,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -88,6 +89,23 @@ final class IncomingRaftCalls implements ServerInterceptor {
                         Objects.requireNonNull(log.division()).getRaftLog().getTermIndex(recovered), applied);
     }
 
+    /**
+     * Limits the commit index of a request that names no previous entry to the entries that it contains. Ratis would
+     * commit one more, although the request does not show that the follower's entry matches the leader's. A follower
+     * with another first entry, left by an unsuccessful first leader, could then never replace it and catch up.
+     */
+    private static AppendEntriesRequestProto withoutUnverifiedCommit(AppendEntriesRequestProto append) {
+        if (append.hasPreviousLog()) {
+            return append;
+        }
+        long lastSent = append.getEntriesCount() == 0
+                ? RaftLog.INVALID_LOG_INDEX
+                : append.getEntriesList().getLast().getIndex();
+        return append.toBuilder()
+                .setLeaderCommit(Math.min(append.getLeaderCommit(), lastSent))
+                .build();
+    }
+
     /** Checks the credentials of a call once, and the identity in each of its messages. */
     private final class CheckingListener<Q> extends SimpleForwardingServerCallListener<Q> {
 
@@ -136,17 +154,22 @@ final class IncomingRaftCalls implements ServerInterceptor {
                 return;
             }
             log.progress().leaderHasCommitted(message.commitIndex());
-            if (request instanceof AppendEntriesRequestProto) {
+            if (request instanceof AppendEntriesRequestProto append) {
                 replicated = log;
                 crashDetector.onAppend(log.group().number());
-            }
-            if (request instanceof InstallSnapshotRequestProto) {
+                deliver(withoutUnverifiedCommit(append));
+            } else if (request instanceof InstallSnapshotRequestProto) {
                 installChunk(request, log);
             } else if (request instanceof RequestVoteRequestProto poll && LeaderCrashDetector.isPoll(poll)) {
                 respond(crashDetector.answerPoll(poll, Objects.requireNonNull(log.division())));
             } else {
                 super.onMessage(request);
             }
+        }
+
+        @SuppressWarnings("unchecked") // The call's requests are append requests.
+        private void deliver(AppendEntriesRequestProto append) {
+            super.onMessage((Q) append);
         }
 
         /**
