@@ -18,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.WireMockServer;
+import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
@@ -102,6 +103,14 @@ class ForwardingTest {
         return body.equals("GET") ? api.get(path, all) : api.post(path, body, all);
     }
 
+    /** An error as a coordinator sends it. With another content type, it would count as a proxy's page. */
+    private static ResponseDefinitionBuilder problem(int status) {
+        return aResponse()
+                .withStatus(status)
+                .withHeader("Content-Type", "application/problem+json")
+                .withBody("{\"status\":" + status + ",\"detail\":\"From the leader\"}");
+    }
+
     @Test
     void forwardsARequestToTheLeaderAndReturnsTheResponseUnchanged() {
         OTHER.stubFor(post("/v1/transactions")
@@ -133,11 +142,7 @@ class ForwardingTest {
 
     @Test
     void forwardsTheQueryStringAndReturnsTheLeadersErrorResponse() {
-        OTHER.stubFor(get(urlPathEqualTo("/v1/transactions/" + id))
-                .willReturn(aResponse()
-                        .withStatus(410)
-                        .withHeader("Content-Type", "application/problem+json")
-                        .withBody("{}")));
+        OTHER.stubFor(get(urlPathEqualTo("/v1/transactions/" + id)).willReturn(problem(410)));
 
         Api.Reply reply = send("/v1/transactions/" + id + "?consistency=linearizable&minIndex=3", "GET")
                 .expect(410);
@@ -173,10 +178,8 @@ class ForwardingTest {
 
     @Test
     void retriesWhenTheLeaderReturns503() {
-        OTHER.stubFor(post(anyUrl())
-                .inScenario("election")
-                .willReturn(aResponse().withStatus(503))
-                .willSetStateTo("won"));
+        OTHER.stubFor(
+                post(anyUrl()).inScenario("election").willReturn(problem(503)).willSetStateTo("won"));
         OTHER.stubFor(
                 post(anyUrl()).inScenario("election").whenScenarioStateIs("won").willReturn(okJson("{}")));
 
@@ -185,15 +188,23 @@ class ForwardingTest {
 
     @Test
     void returnsTheLeaders503WhenAllRetriesFail() {
-        OTHER.stubFor(post(anyUrl())
-                .willReturn(aResponse()
-                        .withStatus(503)
-                        .withHeader("Retry-After", "2")
-                        .withBody("{}")));
+        OTHER.stubFor(post(anyUrl()).willReturn(problem(503).withHeader("Retry-After", "7")));
 
         Api.Reply reply = send("/v1/transactions/" + id + "/abort", "").expect(503);
 
-        assertThat(reply.header("Retry-After")).contains("2");
+        assertThat(reply.header("Retry-After")).contains("7");
+        assertThat(reply.text("/detail")).isEqualTo("From the leader");
+    }
+
+    @Test
+    void returnsItsOwn503InsteadOfAProxysPage() {
+        OTHER.stubFor(post(anyUrl())
+                .willReturn(aResponse()
+                        .withStatus(503)
+                        .withHeader("Retry-After", "7")
+                        .withBody("No healthy upstream")));
+
+        send("/v1/transactions/" + id + "/abort", "").expect(ProblemType.NO_QUORUM);
     }
 
     @Test
