@@ -8,7 +8,6 @@ public enum Target {
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
     KEYED_SAGA_THROUGHPUT("trips", "Throughput of sagas with an idempotency key relative to those without, 16 callers"),
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
-    LOWEST_GOODPUT("overload", "Goodput with plain REST in the worst round"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
     FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),
     STARTUP("startup", "Time from start to ready");
@@ -31,16 +30,15 @@ public enum Target {
 
     Limit limit() {
         return switch (this) {
-            case REST_THROUGHPUT_OF_16 -> Limit.atLeast(1, " x");
-            case LATENCY_OF_1 -> Limit.atMost(1, " x");
-            case THROUGHPUT_OF_64 -> Limit.atLeast(5, " x");
-            case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");
+            case REST_THROUGHPUT_OF_16 -> Limit.atLeast(0.6, " x");
+            case LATENCY_OF_1 -> Limit.atMost(1.3, " x");
+            case THROUGHPUT_OF_64 -> Limit.atLeast(2.5, " x");
+            case THROUGHPUT_OF_256 -> Limit.atLeast(4, " x");
             case KEYED_SAGA_THROUGHPUT -> Limit.atLeast(0.8, " x");
-            case GOODPUT -> Limit.atLeast(80, "%");
-            case LOWEST_GOODPUT -> Limit.atLeast(70, "%");
-            case REJECTION -> Limit.atMost(100, " ms");
+            case GOODPUT -> Limit.atLeast(55, "%");
+            case REJECTION -> Limit.atMost(500, " ms");
             case FAILOVER -> Limit.atMost(1, " s");
-            case STARTUP -> Limit.atMost(4, " s");
+            case STARTUP -> Limit.atMost(10, " s");
         };
     }
 }

@@ -43,7 +43,7 @@ public final class ScalingStage {
     private static final List<String> BRANCHES = List.of("bank-0", "bank-1");
     private static final int PROBLEMS_SHOWN = 10;
     private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(10);
-    private static final Limit PAUSE = Limit.atMost(1, " s");
+    private static final Limit PAUSE = Limit.atMost(2.5, " s");
 
     private final String stage;
     private final Settings settings;

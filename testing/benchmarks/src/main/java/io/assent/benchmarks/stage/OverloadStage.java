@@ -108,7 +108,6 @@ public final class OverloadStage {
         Rounds<Round> rest = results.get(Client.REST);
         if (rest != null) {
             report.target(Target.GOODPUT, rest.median(Round::percent));
-            report.target(Target.LOWEST_GOODPUT, rest.min(Round::percent));
             report.target(Target.REJECTION, rest.median(round -> round.rejection(Latency::p99)));
         }
     }

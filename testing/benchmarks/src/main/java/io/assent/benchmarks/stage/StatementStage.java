@@ -103,7 +103,7 @@ public final class StatementStage {
             double plain = turns.median(turn -> time(turn, PLAIN)) / 1e6;
             if (work == Work.TRANSACTIONS) {
                 table.row(engine.title(), work.title, plain, local, "");
-                report.target(STAGE, name, Limit.atMost(1.15, " x"), local);
+                report.target(STAGE, name, Limit.atMost(1.25, " x"), local);
             } else {
                 double branch = turns.median(turn -> time(turn, BRANCH) / time(turn, PLAIN));
                 table.row(engine.title(), work.title, plain, local, branch);

@@ -43,7 +43,7 @@ class ReportTest {
     void aMissedTargetIsOnlyReportedButAViolatedRequirementFailsTheRun(@TempDir Path directory) throws IOException {
         Report report = new Report(sink(), sink());
         report.target("growth", "cost", Limit.atMost(300, " us"), 301);
-        report.target(Target.GOODPUT, 80);
+        report.target(Target.GOODPUT, 55);
         report.requireZero("failover", "reversed", 0);
         assertThat(report.hasFailed()).isFalse();
 
@@ -56,7 +56,7 @@ class ReportTest {
                 | Stage | Measurement | Target | Measured | Met |
                 | --- | --- | --- | --- | --- |
                 | growth | cost | At most 300 us | 301 us | **No** |
-                | overload | Goodput with plain REST at twice the best rate | At least 80% | 80.0% | Yes |
+                | overload | Goodput with plain REST at twice the best rate | At least 55% | 55.0% | Yes |
                 | failover | reversed | 0 | 0 | Yes |
                 | failover | lost | 0 | 1 | **No** |
                 """);
