@@ -26,9 +26,9 @@ import org.springframework.transaction.annotation.Isolation;
  * from the method join the branch. After-commit callbacks run on another thread, once the outcome of the distributed
  * transaction is known.
  *
- * <p>Put the annotation where {@code @Transactional} is, which is usually a method of a service. It is a transaction
- * boundary: on a controller, it would keep the service's entities managed until the controller returns. With Open
- * Session in View, the branch shares the request's {@code EntityManager}.
+ * <p>Put the annotation where {@code @Transactional} is, which is usually a method of a service. {@code @Branch} is
+ * itself a transaction boundary, so on a controller it would keep the service's entities managed until the controller
+ * returns. With Open Session in View, the branch shares the request's {@code EntityManager}.
  *
  * <p>If the method throws an exception that matches Spring's rollback rules, the whole branch is rolled back and the
  * transaction aborts, even if the caller catches the error. In an
@@ -42,8 +42,9 @@ import org.springframework.transaction.annotation.Isolation;
  *   <li>On this method, it also supplies {@code readOnly}, which overrides that of a {@code @Branch} on the class.
  *   <li>On a method that this one calls directly, its timeout applies. So does its isolation level, if the branch has
  *       run no statement yet.
- *   <li>On a method that calls this one in a distributed transaction, it needs {@code @Branch} too. That method would
- *       otherwise commit independently, so the call fails with an {@code IllegalTransactionStateException}.
+ *   <li>On a method that calls this one in a distributed transaction, it must be combined with {@code @Branch}. The
+ *       calling method would otherwise commit independently, so the SDK rejects the call with an
+ *       {@code IllegalTransactionStateException}.
  * </ul>
  */
 @Target({ElementType.METHOD, ElementType.TYPE})
@@ -75,15 +76,15 @@ public @interface Branch {
      * The isolation level of the branch. It cannot change once the branch has run a statement.
      *
      * <p>A Java lock around the method is released before the branch commits, so the lock's next holder could overwrite
-     * the change. The SDK therefore raises the default level of the method's later branches if its first call is under
-     * such a lock, and it reads a value and then overwrites it:
+     * the change. In a called service, the SDK therefore watches a method whose first call is made under such a lock.
+     * Once that method has read a value and then overwritten it, its later branches get a higher default level:
      *
      * <ul>
      *   <li>MariaDB and MySQL use {@code SERIALIZABLE}, so the next holder waits.
      *   <li>PostgreSQL and H2 use {@code REPEATABLE_READ}, so the next holder's update fails.
      * </ul>
      *
-     * <p>This does not protect an update with several conditions, a check before an insert, or a branch that another
+     * <p>The SDK does not protect an update with several conditions, a check before an insert, or a branch that another
      * method has opened.
      */
     Isolation isolation() default Isolation.DEFAULT;

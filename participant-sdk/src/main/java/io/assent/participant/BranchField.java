@@ -151,23 +151,30 @@ public final class BranchField {
     }
 
     /**
-     * Adds the transaction to the last item of a value that is not empty, so that a replayed response is recognized.
+     * Adds the transaction's ID to the last item, so that the caller recognizes a response that was replayed from
+     * another transaction. The value must not be empty.
      */
     public static String withSubject(String value, TransactionId transaction) {
         return value + ";transaction=\"" + transaction + "\"";
     }
 
-    /** Adds the result of a failed optional call to the last item of a value that is not empty. */
+    /** Adds the result of a failed optional call to the last item. The value must not be empty. */
     public static String withResult(String value, OptionalWork.Result result) {
         return value + ";optional=" + result.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Adds to the end marker that no branch which the call has used has changes. */
+    /**
+     * Adds the parameter {@code unchanged} to the end marker. It confirms that none of the branches that the call has
+     * used has changes.
+     */
     public static String unchanged(String value) {
         return value + ";unchanged";
     }
 
-    /** Adds to the end marker why the SDK has rejected the request's work, unless the value would be too long. */
+    /**
+     * Adds a message to the end marker, which says why the SDK has rejected the request's work. The message is omitted
+     * if the value would become too long.
+     */
     public static String withRejection(String value, String message) {
         Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
         ReasonParameter.put(parameters, message);

@@ -40,13 +40,13 @@ final class BranchFieldParser {
         List<BranchMember> members = new ArrayList<>();
         boolean ended = false;
         boolean unchanged = false;
-        AbortReason refusal = null;
+        AbortReason noVoteReason = null;
         String transaction = null;
-        OptionalWork.Result optional = null;
+        OptionalWork.Result optionalWork = null;
         for (ListElement<?> element : elements(lines)) {
             Parameters parameters = element.getParams();
             transaction = soleTransaction(transaction, string(parameters, "transaction"));
-            optional = optionalResult(parameters); // Only that of the last item counts.
+            optionalWork = optionalResult(parameters); // The sender appends this parameter to the last item.
             if (isEndMarker(element)) {
                 ended = true;
                 unchanged = isSet(parameters, "unchanged");
@@ -55,14 +55,18 @@ final class BranchFieldParser {
                 members.add(branch);
                 AbortReason reason = reasonForNoVote(branch, parameters);
                 if (reason != null) {
-                    refusal = reason;
+                    noVoteReason = reason;
                 }
             }
         }
-        return new BranchField.Answer(members, ended, refusal, transaction, optional, unchanged);
+        return new BranchField.Answer(members, ended, noVoteReason, transaction, optionalWork, unchanged);
     }
 
-    /** Returns the reason on the end marker of {@code Assent-Branch}, or null. That marker is the only token item. */
+    /**
+     * Returns the reason why the called service has rejected the request's work, or null. It is a parameter of the end
+     * marker in {@code Assent-Branch}. That marker is the only {@link TokenItem}, because the members are quoted
+     * strings.
+     */
     static @Nullable String rejection(List<String> lines) {
         for (ListElement<?> element : elements(lines)) {
             String reason = element instanceof TokenItem end ? ReasonParameter.read(end.getParams()) : null;
@@ -78,7 +82,7 @@ final class BranchFieldParser {
         return elements(lines).stream().map(BranchFieldParser::participantId).collect(Collectors.toSet());
     }
 
-    /** Parses {@code Assent-Branches}, and skips the items without a token. */
+    /** Parses {@code Assent-Branches}, and skips the items without a {@code token} parameter. */
     static List<LiveMember> liveBranches(List<String> lines) {
         List<LiveMember> branches = new ArrayList<>();
         for (ListElement<?> element : elements(lines)) {
@@ -121,6 +125,7 @@ final class BranchFieldParser {
         return new AbortReason(code, branch.participant(), message);
     }
 
+    /** Returns what the called service has done with the work of a failed optional call, or null if it does not say. */
     private static OptionalWork.@Nullable Result optionalResult(Parameters parameters) {
         return switch (parameters.get("optional") instanceof TokenItem token ? token.get() : "") {
             case "undone" -> OptionalWork.Result.UNDONE;

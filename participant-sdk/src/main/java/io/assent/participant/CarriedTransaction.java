@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Internal: passes a transaction to one task that runs on another thread, such as the task of a circuit breaker. The
- * task's HTTP calls then belong to the transaction. Its database work does not, just as it would not belong to a local
- * transaction of the first thread.
+ * task's HTTP calls then belong to the transaction. The task's database work does not, just as it would not belong to a
+ * local transaction of the first thread.
  *
  * <p>The first thread {@linkplain #capture captures} the transaction, and the task's thread {@linkplain #bind binds}
  * it. A circuit breaker can report a timeout while its task still runs. The application then continues without the
@@ -62,7 +62,10 @@ public final class CarriedTransaction {
         return inDifferentTransaction ? null : carried;
     }
 
-    /** Skips the tasks that run on the very thread that captured them, because nothing was passed to those. */
+    /**
+     * Returns the innermost task on this thread that another thread has captured, or null. A task that runs on the
+     * thread that captured it is skipped, because its transaction has not changed threads.
+     */
     private static @Nullable CarriedTransaction innermostFromAnotherThread() {
         CarriedTransaction carried = CURRENT.get();
         while (carried != null
@@ -91,13 +94,12 @@ public final class CarriedTransaction {
 
     /**
      * Accepts the response to one of the task's calls, unless this task or an enclosing one has been abandoned. Despite
-     * its name, this method changes state.
+     * its name, this method changes state: it records an accepted write in this task and in all that enclose it.
      *
-     * <p>An accepted write is recorded in this task and in all that enclose it. The check and the record happen under
-     * one lock, so a write that races with {@link #abandon} is either refused here, or makes the transaction abort
-     * there.
+     * <p>The check and the recording happen under the same lock as {@link #abandon}. If the two methods race, either
+     * this method refuses the write, or {@code abandon} finds the write and makes the transaction abort.
      *
-     * @param written the host, if the call has succeeded and may have changed data there, and otherwise null
+     * @param written the called host if the call has succeeded and may have changed data, otherwise null
      * @return false if the response must be treated as lost. The called branch then either rolls back or makes the
      *     transaction abort (rules L2, L8 and L9)
      */
@@ -116,8 +118,9 @@ public final class CarriedTransaction {
     }
 
     /**
-     * Notes that the application continues without the result of the task. If the transaction has already counted a
-     * writing call of the task, it becomes rollback-only, because it would otherwise commit that call.
+     * Notes that the application continues without the result of the task. If a write of the task has already been
+     * {@linkplain #accepts accepted}, the transaction becomes rollback-only, because it would otherwise commit that
+     * write.
      */
     public synchronized void abandon() {
         abandoned = true;

@@ -23,7 +23,7 @@ public final class CompletionCallbacks {
 
     private static final Logger LOG = LoggerFactory.getLogger(CompletionCallbacks.class);
 
-    /** Spring's messages for a thread without a request. They have no exception type of their own. */
+    /** Matches Spring's error messages for a thread without a request. That error has no exception type of its own. */
     private static final Pattern NO_REQUEST =
             Pattern.compile("No (current ServletRequestAttributes|thread-bound request)");
 

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /**
  * Tracks the branches known to one {@link ContextState}: this service's own, and those reported in the responses to its
- * calls. They are needed for the headers of further calls, and for this service's response or its commit request.
+ * calls. The service lists these branches in the headers of further calls, and in its response or its commit request.
  *
  * <p>A branch is <i>live</i> while it is open in one instance of its service, and a random token then identifies it.
  * All maps of branches have the participant ID as their key. This class is thread-safe.
@@ -50,7 +50,7 @@ final class ContextBranches {
         return firstReason;
     }
 
-    /** Records the live branches at the given host. */
+    /** Records the live branches among the members that a response from the given host has listed. */
     synchronized void addLive(String host, List<BranchMember> members) {
         putLive(liveByHost.computeIfAbsent(host, h -> new TreeMap<>()), members);
     }
@@ -123,7 +123,10 @@ final class ContextBranches {
         working.remove(participant);
     }
 
-    /** Returns the participants that would wait for a call made now: those working here, and those the caller named. */
+    /**
+     * Returns the participants whose branch cannot continue until a call made now has completed. These are the
+     * participants in whose branch a local transaction is running here, and those that the caller has named as waiting.
+     */
     synchronized Set<String> waiting(Set<String> ofCaller) {
         Set<String> all = new TreeSet<>(working);
         all.addAll(ofCaller);

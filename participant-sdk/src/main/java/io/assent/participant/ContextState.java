@@ -30,7 +30,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  *
  * <p>A context collects the branches that have done work. Each is described by a <i>member</i>, which has the
  * participant's ID, endpoint, call count and vote. Responses from other services add theirs through {@link #answered}.
- * The rest depends on the kind of context:
+ * How this service adds its own branches, and where the members are sent, depends on the kind of context:
  *
  * <ul>
  *   <li>An {@linkplain #initiated initiated} context belongs to the method that begins the transaction. When that
@@ -135,7 +135,7 @@ public final class ContextState {
      * Ends the context. {@link #id} and further calls are rejected, and a call in flight {@linkplain
      * #rejectCallsInFlight aborts the transaction}.
      *
-     * <p>{@link OutgoingCalls} keeps this state under the same lock as its count of calls. A call that begins at the
+     * <p>{@link OutgoingCalls} records the end under the same lock as its count of calls. A call that begins at the
      * same moment is therefore either rejected or seen in flight.
      */
     public void end() {
@@ -165,7 +165,10 @@ public final class ContextState {
         rollback.set(reason);
     }
 
-    /** Like {@link #setRollbackOnly}, for a failure of no particular participant. It sends no abort request. */
+    /**
+     * Like {@link #setRollbackOnly}, for a failure of no particular participant. Despite its name, this method sends no
+     * abort request.
+     */
     public void abort(@Nullable String message) {
         rollback.set(message);
     }
@@ -290,7 +293,8 @@ public final class ContextState {
         reasonToAbort.ifPresent(this::setRollbackOnly);
     }
 
-    // The branches that the headers of outgoing calls list. A live branch is one that is open in some instance.
+    // The live branches, which the headers of outgoing calls list. A live branch is one that is open in some instance,
+    // and a random token identifies it.
 
     /** Returns all live branches that are known here: this service's own, its caller's, and those in responses. */
     public List<LiveMember> live() {
@@ -322,7 +326,8 @@ public final class ContextState {
 
     /**
      * Returns the participants, here or at an upstream caller, whose active branch cannot continue until a call made
-     * now has completed. If the call leads back to one of them, it rejects the call instead of waiting for itself.
+     * now has completed. If the call leads back to such a participant, that participant rejects the call instead of
+     * waiting for itself.
      */
     public Set<String> waiting() {
         return branches.waiting(requestHeaders == null ? Set.of() : requestHeaders.waiting());

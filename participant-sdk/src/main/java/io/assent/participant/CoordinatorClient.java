@@ -67,17 +67,18 @@ public interface CoordinatorClient {
     }
 
     /**
-     * Enlists a branch before it does any work.
+     * Enlists a branch, so that the coordinators know of it even if the initiator never sees a response that names it.
      *
      * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
     BranchView enlist(TransactionId transaction, Member branch, Deadline until);
 
     /**
-     * Requests commit, and waits for the branches' acknowledgements for as long as the coordinator does.
+     * Requests commit. The coordinator waits only a limited time for the branches to acknowledge, so some of them may
+     * still be committing when this method returns.
      *
-     * @param branches all branches that the initiator has seen, each with the number of responses seen in {@code calls}
-     *     and its early vote, if any
+     * @param branches all branches that the initiator has seen. For each, {@code calls} is the number of responses that
+     *     named the branch, and {@code vote} is any vote that it has cast before being asked to prepare.
      * @return the transaction, whose outcome is COMMITTED
      * @throws TransactionAbortedException if the transaction aborted
      * @throws OutcomeUnknownException if no coordinator reported the outcome in time, or it has been forgotten
@@ -107,7 +108,7 @@ public interface CoordinatorClient {
         return abort(transaction, message, until);
     }
 
-    /** Requests abort, with a deadlock as the reason. The default implementation makes an ordinary request. */
+    /** Requests abort, with a deadlock as the reason. The default implementation requests an ordinary abort. */
     default Outcome abortAsVictim(
             TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         return abort(transaction, message, branches, until);

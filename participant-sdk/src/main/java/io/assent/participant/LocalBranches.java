@@ -47,15 +47,15 @@ public interface LocalBranches {
      * Registers an incoming call. A shutdown waits until the returned scope is closed.
      *
      * @return empty if this instance is shutting down and has no branch of the transaction
-     * @throws BranchRefusedException if the caller knows that another instance holds the branch
+     * @throws BranchRefusedException if the calling service reports that another instance holds the branch
      */
     default Optional<Scope> acceptCall(TransactionContext context) {
         return Optional.of(() -> {});
     }
 
     /**
-     * Waits until the current thread may initiate a transaction. If initiators occupied all request threads, none would
-     * be left for the requests that complete their transactions.
+     * Waits until the current thread may initiate a transaction. If initiators occupied all request threads, no thread
+     * would be left for the coordinators' requests, which those initiators wait for.
      *
      * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires
      */
@@ -89,11 +89,13 @@ public interface LocalBranches {
     }
 
     /**
-     * Ends and prepares the service's own work in the transaction. No further work is accepted afterwards.
+     * Ends and prepares the service's own work in the transaction. No further work is accepted afterwards. A failed
+     * prepare is reported as a NO vote, not as an exception.
      *
-     * @return one member for each branch used, with its call count. Its {@code seen} is the number of local
-     *     transactions that the service ran in the branch without a call. It has a vote, unless the branch is to be
-     *     prepared later at the coordinator's request. A failed prepare is reported as a NO vote, not as an exception
+     * @return one member for each branch used, with the number of calls that the branch has executed. The member's
+     *     {@link BranchMember#seen() seen} counts the local transactions that the service ran in the branch directly,
+     *     rather than for an incoming call. The member has a vote, unless the branch is to be prepared later at the
+     *     coordinator's request
      */
     List<BranchMember> prepare(TransactionContext context);
 

@@ -10,17 +10,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Internal: the propagation headers of an incoming request. The components are fixed by an earlier release's API, so
- * {@code IncomingCall} records the headers that have been added since.
+ * Internal: the propagation headers of an incoming request. The record's components cannot change, because they are
+ * part of an earlier release's API. {@code IncomingCall} therefore holds the headers that have been added since.
  *
  * @param transaction the caller's transaction
  * @param protocol the transaction's commit protocol
  * @param timeLeft the transaction's remaining time when the call was sent
  * @param prepareNow whether this is the transaction's last call to this service, so that the branch must be prepared
  *     before the response is sent
- * @param live the live branches that the caller knows
+ * @param live the branches that the caller knows to be open in an instance of their service
  * @param waiting the participants whose active branch is waiting, directly or indirectly, for this call
- * @param path not read by the SDK
+ * @param path a component of the earlier API, which the SDK never reads
  * @hidden
  */
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.

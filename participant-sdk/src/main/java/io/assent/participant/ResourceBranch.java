@@ -20,16 +20,17 @@ import org.springframework.transaction.annotation.Isolation;
  * <ul>
  *   <li>F1: the resource lists the branch as prepared.
  *   <li>F2: the <i>branch row</i> exists. It is inserted inside the branch, so it proves that the branch has committed.
- *   <li>F3: the <i>tombstone</i> exists. It takes the key of the branch row, so the branch can never commit.
+ *   <li>F3: the <i>tombstone</i> exists. It is a row that is written outside the branch and occupies the primary key of
+ *       the branch row, so the branch can never commit.
  *   <li>F4: under three-phase commit, the decision to commit has been recorded.
  * </ul>
  *
- * <p>Failures and uncertain results are reported through return values, unless a method names an exception.
+ * <p>Failures and uncertain results are reported through return values, unless a method documents an exception.
  *
  * <p>While a local transaction of the application (a <i>unit of work</i>) runs in the branch, only {@link #connection},
  * {@link #isIntact}, {@link #restart} and {@link #preventReuse} are called. Only one thread calls an instance at a
- * time, with one exception. The deadline rolls a branch back without waiting for its unit, which may then still call
- * those four methods.
+ * time. Neither rule holds once the transaction's deadline has passed: another thread then rolls the branch back
+ * without waiting for the unit, which may still call those four methods.
  *
  * @hidden
  */
@@ -93,7 +94,7 @@ public interface ResourceBranch {
     /** Commits the open branch without preparing it, and returns whether the resource confirmed the commit. */
     boolean commitOnePhase();
 
-    /** Rolls back and releases the connection that this instance holds for the branch, if any. */
+    /** Rolls back the work on the connection that this instance holds for the branch, if any, and releases it. */
     void rollBackLive();
 
     /** Acts like {@link #rollBackLive}, and then rolls back the prepared branch by its id, if there is one. */
@@ -119,8 +120,8 @@ public interface ResourceBranch {
     }
 
     /**
-     * Returns the event for a branch that recovery has found prepared. It has the branch's token and call count if the
-     * resource has persisted them, which by default it has not.
+     * Returns the event for a branch that recovery has found prepared. The event contains the branch's token (its
+     * random identifier) and its number of calls if the resource has persisted them. By default, both are null.
      */
     default FoundPrepared foundPrepared() {
         return new FoundPrepared(null, null);

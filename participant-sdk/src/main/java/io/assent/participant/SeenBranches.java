@@ -10,10 +10,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Accumulates the branches of one transaction that the responses to this service's calls have reported. For each
- * participant, it keeps the latest report and the number of responses that named it.
+ * Accumulates the branches of one transaction that are listed in the responses to this service's calls. Each listed
+ * {@link BranchMember} is a <i>report</i> with two counts: {@code calls} is the number of calls that the branch has
+ * executed, and {@code seen} is the number of responses that the report stands for. For each participant, this class
+ * keeps the latest report and the sum of {@code seen}.
  *
- * <p>The commit request carries that number, and a branch that has executed a different number of calls votes NO (rule
+ * <p>The commit request carries that sum, and a branch that has executed a different number of calls votes NO (rule
  * L8). A call that was duplicated, or whose response was lost, thus cannot commit unnoticed. This class is not
  * thread-safe.
  */
@@ -22,7 +24,7 @@ final class SeenBranches {
     private final Map<String, BranchMember> byParticipant = new TreeMap<>();
 
     /**
-     * Records one member of a response.
+     * Records one report from a response.
      *
      * @return the reason why the transaction must now abort, if any: a NO vote, or two different endpoints or tokens
      *     for one participant

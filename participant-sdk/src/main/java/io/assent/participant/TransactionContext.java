@@ -72,9 +72,11 @@ public final class TransactionContext {
     public static Scope suspend() {
         TransactionContext before = CURRENT.get();
         CURRENT.remove();
-        // The task of a circuit breaker has a transaction without a bound context, and its calls would still carry it.
+        // On the thread of a circuit breaker, HTTP calls take their transaction from CarriedTransaction instead of
+        // CURRENT, so that must be unbound too.
         Scope withoutCarriedTransaction = CarriedTransaction.bind(null);
-        // The work leaves the transaction on purpose, so the warnings about an @Async method do not apply.
+        // The SDK warns about work in an @Async method that has left its caller's transaction. This work leaves it on
+        // purpose, so those warnings do not apply.
         Runnable restoreAsyncMethod = WriteWatch.bindAsyncMethod(null);
         return () -> {
             restoreAsyncMethod.run();

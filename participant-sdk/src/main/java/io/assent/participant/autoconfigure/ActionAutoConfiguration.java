@@ -95,7 +95,7 @@ public final class ActionAutoConfiguration {
         }
     }
 
-    /** Gives each participant a journal in its own database, and the components that work through it. */
+    /** Gives each participant a journal in its own database, and the components that process the journal's actions. */
     static final class Journals extends ParticipantBeanRegistrar {
 
         @Override
@@ -110,7 +110,7 @@ public final class ActionAutoConfiguration {
         private static ActionJournal journal(ParticipantBeans participant) throws SQLException {
             ParticipantTables tables =
                     participant.get(ParticipantDatabase.Opened.class).tables();
-            DatabaseConfiguration.prepareTables(participant, Schema.ACTION_TABLES, "Actions");
+            DatabaseConfiguration.setUpTables(participant, Schema.ACTION_TABLES, "Actions");
             return new ActionJournal(tables);
         }
 

@@ -27,7 +27,10 @@ import org.springframework.boot.health.contributor.HealthIndicator;
  */
 final class AssentHealth implements HealthIndicator {
 
-    /** How long a contact remains valid. A service that uses its coordinators regularly never has to probe them. */
+    /**
+     * How long the result of the last request to the coordinators is reported without a new probe. A service that uses
+     * its coordinators regularly never has to probe them.
+     */
     static final Duration MAX_STATUS_AGE = Duration.ofSeconds(30);
 
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
@@ -42,7 +45,7 @@ final class AssentHealth implements HealthIndicator {
      * Creates the indicator.
      *
      * @param oldestInDoubt supplies the longest time in doubt, or empty if the service is not a participant
-     * @param maxStatusAge how long a contact remains valid
+     * @param maxStatusAge the age at which the last contact is stale
      */
     AssentHealth(
             RestCoordinatorClient coordinators, Supplier<Optional<Duration>> oldestInDoubt, Duration maxStatusAge) {
@@ -80,6 +83,7 @@ final class AssentHealth implements HealthIndicator {
                 || Duration.between(lastAttempt, Instant.now()).abs().compareTo(maxStatusAge) >= 0;
     }
 
+    /** Starts a probe unless one is running. The client records the result, which a later {@link #health} reads. */
     private void refreshInBackground() {
         if (checkInProgress.compareAndSet(false, true)) {
             BackgroundThreads.start("assent-health", () -> {

@@ -30,9 +30,11 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Defines the beans that run and recover branches, the work of one database in one distributed transaction. Each
- * participant of the service, that is, each of its databases, gets its own set. {@code participant.get} returns another
- * bean of that set, and {@code participant.shared} one that exists once for the whole service.
+ * Defines the beans that run and recover branches. A branch is the work of one database in one distributed transaction.
+ *
+ * <p>Each database of the service is a participant, and gets its own set of these beans. {@code participant.get}
+ * returns another bean of that set, and {@code participant.shared} returns a bean that exists once for the whole
+ * service.
  */
 final class BranchBeans extends ParticipantBeanRegistrar {
 
@@ -84,7 +86,8 @@ final class BranchBeans extends ParticipantBeanRegistrar {
 
     /**
      * Returns the gate that withholds the acknowledgement of a COMMIT until the branch's actions are confirmed. Even a
-     * service without action handlers must wait for actions that another release has recorded in its database.
+     * service without action handlers needs a gate, because another release of that service may have recorded actions
+     * in the same database.
      */
     private static CommitGate gate(ParticipantBeans participant) {
         if (hasActionHandlers(participant)) {

@@ -56,8 +56,9 @@ final class ClusterRefresh implements ApplicationListener<ApplicationReadyEvent>
     }
 
     /**
-     * Avoids {@code cluster} if the client is the SDK's. That call counts as a contact, so the health indicator would
-     * report the coordinators as available when a node responds although the cluster has no leader.
+     * Fetches the nodes again. With the SDK's own client, this method avoids {@link CoordinatorClient#cluster}, which
+     * records any node's response as a successful contact. The health indicator would then report the coordinators as
+     * available even if the cluster had no leader.
      */
     private void refresh() {
         try {

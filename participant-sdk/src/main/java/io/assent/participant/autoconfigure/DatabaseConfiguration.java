@@ -24,13 +24,13 @@ import org.springframework.context.annotation.Import;
 /**
  * Configures the database of each participant: its dialect, its tables, and the connections of its branches.
  *
- * <p>A {@link ParticipantDatabase} is connected, and becomes {@link ParticipantDatabase.Opened} once the SDK's tables
- * are ready. These are separate beans, because their order relative to the application's database initializers, such as
- * Flyway, depends on the database:
+ * <p>Each database has two beans. {@link ParticipantDatabase} connects to it, and {@link ParticipantDatabase.Opened}
+ * exists once the SDK's tables are ready. The beans are separate, because the state of the database decides whether it
+ * is opened before or after the application's database initializers, such as Flyway:
  *
  * <ul>
- *   <li>If the SDK's tables exist, it is opened first, so that recovery can release the locks of an earlier run's
- *       prepared branches. A migration could otherwise wait for those locks.
+ *   <li>If the SDK's tables exist, the database is opened first, so that recovery can release the locks of an earlier
+ *       run's prepared branches. A migration could otherwise wait for those locks.
  *   <li>If they do not, the initializers run first. Flyway would reject a new database that already has tables.
  * </ul>
  */
@@ -99,14 +99,14 @@ final class DatabaseConfiguration {
      *
      * @param records names the content of the tables in messages, such as "Actions"
      */
-    static void prepareTables(ParticipantBeans participant, Schema.Tables tables, String records) throws SQLException {
+    static void setUpTables(ParticipantBeans participant, Schema.Tables tables, String records) throws SQLException {
         ParticipantProperties properties = participant.properties();
         if (properties.schema() != Schema.CREATE) {
             runInitializers(participant.beanFactory()); // A migration may create the tables.
         }
         participant
                 .get(ParticipantDatabase.class)
-                .prepareTables(properties.schema(), tables, records, properties.fallbackUrl() != null);
+                .setUpTables(properties.schema(), tables, records, properties.fallbackUrl() != null);
     }
 
     private static void runInitializers(ConfigurableListableBeanFactory beans) {
@@ -144,9 +144,9 @@ final class DatabaseConfiguration {
     }
 
     /**
-     * Returns whether {@link #open} has found no tables, and is now running the initializers. Another instance may
-     * since have created the tables, but recovery needs the opened database, so starting it now would be a circular
-     * reference.
+     * Returns whether {@link #open} has found no tables, and is now running the initializers. Recovery must not start
+     * then, even if another instance of the service has since created the tables. Recovery needs the opened database,
+     * whose bean is still being created, so it would cause a circular reference.
      */
     private static boolean isBeingOpened(ParticipantBeans participant) {
         return participant.beanFactory().isCurrentlyInCreation(participant.beanName(ParticipantDatabase.Opened.class));

@@ -26,13 +26,16 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Runs the annotations and the template as local transactions if {@code assent.enabled} is false. */
+/**
+ * Applies if {@code assent.enabled} is false. It runs {@code @DistributedTransactional} and {@code @Branch} methods,
+ * and the work passed to {@link DistributedTransactions}, as local transactions.
+ */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.DISABLED)
 @Import(DistributedAdviceConfiguration.class)
 public final class DisabledAutoConfiguration {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
     private static final Logger LOG = LoggerFactory.getLogger(DisabledAutoConfiguration.class);
 
     @Bean
@@ -42,7 +45,7 @@ public final class DisabledAutoConfiguration {
         LOG.warn("Assent is disabled by assent.enabled=false. @DistributedTransactional and @Branch run as local"
                 + " transactions, and calls to other services commit independently. Use this only in tests.");
         return DistributedTransactions.localOnly(
-                SingletonSupplier.of(new SpringTransactions(context)::defaultManager), TIMEOUT);
+                SingletonSupplier.of(new SpringTransactions(context)::defaultManager), DEFAULT_TIMEOUT);
     }
 
     @Bean

@@ -54,7 +54,10 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
         }
     }
 
-    /** Rejects a URL without a path if there is a context path. A different path only warns, as a proxy may map it. */
+    /**
+     * Checks that the URL ends with the application's context path. If it does not, a URL without any path is rejected.
+     * A URL with a different path causes only a warning, because a proxy may rewrite that path.
+     */
     private void requireContextPath(URI url) {
         String path =
                 Urls.trimTrailingSlashes(Optional.ofNullable(url.getPath()).orElse(""));

@@ -23,9 +23,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.orm.jpa.EntityManagerHolder;
 
 /**
- * Integrates a participant with Hibernate. Hibernate takes the end of a Spring transaction for the commit, but in a
- * distributed transaction the outcome comes later. This configuration therefore keeps uncommitted changes out of the
- * second-level and query caches, and delays the post-commit listeners.
+ * Integrates a participant with Hibernate. Hibernate assumes that its changes are committed when the Spring transaction
+ * commits, but the outcome of a distributed transaction comes later. This configuration therefore keeps uncommitted
+ * changes out of the second-level and query caches, and delays the post-commit listeners.
  */
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
@@ -34,7 +34,10 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 @ConditionalOnBean({EntityManagerFactory.class, XaParticipant.class})
 public final class HibernateAutoConfiguration {
 
-    /** Passes the filters of a request's session, such as a tenant filter, to the sessions that replace it. */
+    /**
+     * Copies the filters of a request's session, such as a tenant filter, to the sessions that replace it while the SDK
+     * has set it aside.
+     */
     @InfrastructureBean
     static InheritedFilters assentInheritedFilters(UnitOfWorkTracker units) {
         return new InheritedFilters(units);
@@ -84,7 +87,8 @@ public final class HibernateAutoConfiguration {
                             + " hibernate.cache.use_query_cache to false in spring.jpa.properties.");
         }
         cached.forEach(factory -> cacheOf(factory).follow(units));
-        // This instance does not know what a branch has changed if another process has done its work.
+        // Another process has done the work of an adopted branch, so this instance does not know which entries are
+        // stale after that branch's commit.
         Runnable clearCaches =
                 () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
         registries.stream(ObjectProvider.UNFILTERED).forEach(branches -> branches.afterAdoptedCommit(clearCaches));

@@ -6,7 +6,7 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.transaction.ReleasedCallers;
+import io.assent.participant.internal.transaction.LegacyCallers;
 import io.assent.participant.internal.transaction.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -116,12 +116,12 @@ public final class InitiatorAutoConfiguration {
                 ObjectProvider<LocalBranches> local,
                 InitiatorProperties properties,
                 ObjectProvider<ParticipantProperties> participant,
-                ObjectProvider<ReleasedCallers> releasedCallers) {
+                ObjectProvider<LegacyCallers> legacyCallers) {
             TransactionFilter filter = new TransactionFilter(
                     coordinators,
                     properties.initiator().timeout(),
                     SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
-            releasedCallers.ifAvailable(filter::setReleasedCallers);
+            legacyCallers.ifAvailable(filter::setLegacyCallers);
             participant.ifAvailable(settings -> filter.setFallbackUrl(settings.fallbackUrl()));
             FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
             registration.setOrder(FilterOrder.TRANSACTION);

@@ -16,9 +16,10 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
 /**
- * Keeps Apache HttpClient from retrying a call that may write in a transaction. The repeated work would abort the
- * transaction, where the application could have handled the failure. The application's customizers run later and can
- * override this configuration.
+ * Keeps Apache HttpClient from retrying a call that may write in a distributed transaction. A retry that repeats the
+ * call's work would abort the transaction. Without the retry, the application sees the failure and can handle it.
+ *
+ * <p>The application's customizers run later and can override this configuration.
  */
 @AutoConfiguration
 @ConditionalOnClass(ClientHttpRequestFactoryBuilderCustomizer.class)
@@ -27,7 +28,9 @@ public final class InitiatorHttpClientsAutoConfiguration {
 
     private static final String WEB_CLIENT = "org.springframework.web.reactive.function.client.WebClient";
 
-    /** Apache HttpClient 5, which Spring Boot prefers if present. It retries after 429, 503 and failures. */
+    /**
+     * Apache HttpClient 5, which Spring Boot prefers if present. By default, it retries after 429, 503 and I/O errors.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({HttpClientBuilder.class, HttpComponentsClientHttpRequestFactoryBuilder.class})
     static final class HttpComponents {

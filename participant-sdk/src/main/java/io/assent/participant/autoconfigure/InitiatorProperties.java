@@ -93,7 +93,7 @@ public record InitiatorProperties(
      * @param requestTimeout Time to wait for a coordinator's response before trying the next coordinator. At least 8s.
      * @param leaseIds Whether a busy service begins transactions ahead of time, which saves one request for each.
      * @param parallelPrepare Whether the service's own branch prepares together with the others instead of before them.
-     *     That shortens its locks, and costs one more request from the coordinators, without which it aborts.
+     *     That shortens its locks, but the coordinators must send it a request, and abort if they cannot reach it.
      */
     public record Initiator(
             @DefaultValue("30s") Duration timeout,

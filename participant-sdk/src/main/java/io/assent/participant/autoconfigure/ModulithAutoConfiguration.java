@@ -49,7 +49,8 @@ import org.springframework.util.function.SingletonSupplier;
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
         afterName = {
-            // Advisors run in the order of their definitions, and these must run inside Spring's transactions.
+            // Advisors run in the order of their definitions, and those of this class must run inside Spring's
+            // transactions.
             "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration",
             "org.springframework.modulith.events.config.EventPublicationAutoConfiguration",
             "org.springframework.modulith.events.config.EventExternalizationAutoConfiguration"
@@ -76,7 +77,8 @@ public final class ModulithAutoConfiguration {
     @InfrastructureBean
     static Advisor assentEventTableAdvisor(
             UnitOfWorkTracker units, ObjectProvider<JdbcTemplate> jdbc, Environment environment) {
-        // With a fixed schema, all tenants use the same table. A null template turns the check off.
+        // With a fixed schema, all tenants use the same table. The supplier then returns no JdbcTemplate, which turns
+        // the check off.
         boolean hasFixedSchema = StringUtils.hasText(environment.getProperty("spring.modulith.events.jdbc.schema"));
         return Advisors.of(
                 REPOSITORY, new EventTableCheck(units, () -> hasFixedSchema ? null : jdbc.getIfUnique()), "create");
@@ -116,8 +118,9 @@ public final class ModulithAutoConfiguration {
     }
 
     /**
-     * Warns unless stale publications are marked for resubmission. Spring Modulith's republishing at startup is not
-     * enough, because it cannot see the publications of a branch that is prepared and commits later.
+     * Warns unless all three staleness properties are set, with which Spring Modulith marks stale publications for
+     * resubmission. Its republishing at startup is not enough, because that cannot see the publications of a branch
+     * that is still prepared at startup and commits later.
      */
     @Bean
     SmartInitializingSingleton assentResubmissionCheck(ObjectProvider<Staleness> configured) {
@@ -131,7 +134,7 @@ public final class ModulithAutoConfiguration {
         });
     }
 
-    /** A publication that keeps failing alternates between these two states. */
+    /** Counts both FAILED and RESUBMITTED, because a publication that keeps failing alternates between them. */
     private static int countUndelivered(EventPublicationRepository events) {
         return events.countByStatus(Status.FAILED) + events.countByStatus(Status.RESUBMITTED);
     }

@@ -35,7 +35,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Configures the service as a participant, whose databases take part in distributed transactions through XA. This class
- * defines the beans that those databases share. The imported classes define those that each of them has.
+ * defines the beans that all databases share. The imported classes define separate beans for each database.
  */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
 @ConditionalOnProperty("assent.participant.id")
@@ -48,7 +48,10 @@ public final class ParticipantAutoConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(ParticipantAutoConfiguration.class);
 
-    /** Provides the URL at which coordinators reach this instance, unless that endpoint would be unprotected. */
+    /**
+     * Provides the URL at which coordinators reach this instance. Fails the startup if other hosts could call that
+     * endpoint without authentication, unless {@code assent.security.open} allows that.
+     */
     @Bean
     EndpointUrl assentEndpointUrl(
             ServerProperties server,
@@ -137,7 +140,8 @@ public final class ParticipantAutoConfiguration {
                 units,
                 SingletonSupplier.of(manager::getIfUnique),
                 orm.getIfAvailable(() -> OrmSupport.NONE),
-                // Initiators must leave some of Tomcat's threads free for the coordinators' requests that they await.
+                // If initiators held all of Tomcat's threads, none could serve the coordinators' requests, and the
+                // initiators would wait until their timeouts.
                 hasTomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator,
                 initiator.initiator().parallelPrepare());
     }

@@ -11,8 +11,8 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * Registers beans of which each {@linkplain ParticipantBeans participant} needs its own. {@code @Bean} methods cannot
- * do that, because the number of participants depends on the configuration.
+ * Registers a separate set of beans for each {@linkplain ParticipantBeans participant}, that is, for each database of
+ * the service. {@code @Bean} methods cannot do that, because the number of participants depends on the configuration.
  *
  * <p>A subclass lists one recipe for each type of bean, and a configuration class imports that subclass:
  *
@@ -22,7 +22,7 @@ import org.springframework.util.function.ThrowingSupplier;
  * }
  * }</pre>
  *
- * <p>The results are ordinary singletons. Those of the main participant are primary, so injection by type finds them.
+ * <p>The beans are ordinary singletons. Those of the main database are primary, so injection by type finds them.
  */
 abstract class ParticipantBeanRegistrar implements ImportBeanDefinitionRegistrar {
 
@@ -35,8 +35,8 @@ abstract class ParticipantBeanRegistrar implements ImportBeanDefinitionRegistrar
     }
 
     /**
-     * Returns the recipes for one participant's beans. This is called repeatedly, and first while Spring is still
-     * reading the configuration, so only the factories may look up beans or have side effects.
+     * Returns the recipes for one participant's beans. This method must not look up beans or have side effects, because
+     * it runs while Spring is still reading the configuration, and again for each bean. The factories may do both.
      */
     abstract List<Recipe> recipes(ParticipantBeans participant);
 

@@ -15,7 +15,7 @@ import org.springframework.core.env.Environment;
  * Looks up the beans and settings of one participant. A service is one participant for its main database, and another
  * for each entry in {@code assent.participant.databases}.
  *
- * <p>Each participant has its own bean of some types, such as its {@code BranchRegistry}. A
+ * <p>Some beans, such as the {@code BranchRegistry}, exist once for each participant. A
  * {@link ParticipantBeanRegistrar} registers those, and {@link #get} finds them by their {@linkplain #beanName name}.
  * All other beans are {@linkplain #shared shared}.
  */
@@ -93,7 +93,7 @@ final class ParticipantBeans {
         return databaseKey;
     }
 
-    /** Returns the properties of the whole service. Those of an additional database override a few of them. */
+    /** Returns the properties of the whole service, without the overrides in {@link #additionalDatabase}. */
     ParticipantProperties properties() {
         return shared(ParticipantProperties.class);
     }

@@ -5,7 +5,7 @@ import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.transaction.BranchRejectionAdvice;
-import io.assent.participant.internal.transaction.ReleasedCallers;
+import io.assent.participant.internal.transaction.LegacyCallers;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
 import io.assent.participant.internal.xa.spring.XaParticipant;
@@ -54,8 +54,8 @@ public final class ParticipantWebAutoConfiguration {
 
     /** Keeps this service compatible with callers that run release 0.0.6 of the SDK. */
     @Bean
-    ReleasedCallers assentReleasedCallers(ParticipantProperties properties, EndpointUrl url) {
-        return new ReleasedCallers(properties.id(), url::ifKnown);
+    LegacyCallers assentReleasedCallers(ParticipantProperties properties, EndpointUrl url) {
+        return new LegacyCallers(properties.id(), url::ifKnown);
     }
 
     /** Registers one participant's endpoint with the servlet container. */
@@ -93,12 +93,15 @@ public final class ParticipantWebAutoConfiguration {
 
     private static BranchEndpoint endpoint(ParticipantBeans participant, ParticipantMessages messages) {
         return new BranchEndpoint(
-                // Replies first to the messages that only callers of an earlier release cause, and passes the rest on.
-                batch -> ReleasedCallers.answer(batch, messages::answer),
+                // Callers of release 0.0.6 can cause special PREPARE messages, which LegacyCallers answers itself.
+                batch -> LegacyCallers.answer(batch, messages::answer),
                 authentication(participant, participant.endpointSuffix()));
     }
 
-    /** If this service is the initiator, its COMMIT can arrive in the coordinator's response instead of a request. */
+    /**
+     * Lets the participant receive an <i>inline commit</i>: if this service is the initiator, the COMMIT for its own
+     * branch can arrive in the response to the commit request instead of at the endpoint.
+     */
     private static void registerForInlineCommits(ParticipantBeans participant, ParticipantMessages messages) {
         EndpointUrl url = participant.shared(EndpointUrl.class);
         String suffix = participant.endpointSuffix();

@@ -59,7 +59,7 @@ final class PropagationConfiguration {
     }
 
     private static boolean hasSagaAnnotation(StepCatalog catalog) {
-        return catalog.anyUser().isPresent();
+        return catalog.anyAnnotatedClass().isPresent();
     }
 
     /** Returns whether any bean depends on the {@code Sagas} bean of {@link SagaAutoConfiguration}. */
@@ -77,7 +77,10 @@ final class PropagationConfiguration {
                 ownership);
     }
 
-    /** Only the SDK's own client learns this from the cluster. With any other client, it is assumed. */
+    /**
+     * Returns whether the coordinators accept the votes that branches give in their responses. Only the SDK's own
+     * client learns that setting from the cluster, so the result is true for any other client.
+     */
     private static boolean acceptsEarlyVotes(CoordinatorClient coordinators) {
         return !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes();
     }
@@ -88,7 +91,7 @@ final class PropagationConfiguration {
         return new PropagationInterceptor(propagator);
     }
 
-    /** Follows a method that Resilience4j or {@code @Async} may continue on another thread. */
+    /** Observes the methods that Resilience4j or {@code @Async} may move to another thread. */
     @InfrastructureBean
     static ResilientMethods assentResilientMethods() {
         return new ResilientMethods();
@@ -110,7 +113,7 @@ final class PropagationConfiguration {
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     static final class Requests {
 
-        /** Keeps the SDK's response headers from callers that have sent no transaction or saga. */
+        /** Removes the SDK's response headers if the request carries no transaction or saga. */
         @Bean
         FilterRegistrationBean<BoundaryFilter> assentBoundaryFilter() {
             FilterRegistrationBean<BoundaryFilter> registration = new FilterRegistrationBean<>(new BoundaryFilter());
@@ -118,7 +121,7 @@ final class PropagationConfiguration {
             return registration;
         }
 
-        /** Outermost, so that no filter or error page can report work that the SDK has rejected as a success. */
+        /** Runs outermost, so that no filter or error page can report success after the SDK has rejected work. */
         @Bean
         FilterRegistrationBean<RejectedWorkFilter> assentRejectedWorkFilter() {
             FilterRegistrationBean<RejectedWorkFilter> registration =
@@ -152,7 +155,8 @@ final class PropagationConfiguration {
         }
 
         /**
-         * Covers the clients that the application has built without Spring Boot's customizers, or with a load balancer.
+         * Warns about the calls of client beans that were built without Spring Boot's customizers, and adapts those
+         * that have a load balancer.
          */
         @InfrastructureBean
         static RestClientBeans assentRestClientBeans(ObjectProvider<Propagator> propagator) {
@@ -160,8 +164,9 @@ final class PropagationConfiguration {
         }
 
         /**
-         * Detects a failure to read a successful response, which only a client's observation sees. Spring Boot adds
-         * this bean to the application's observation registry. The next two beans cover clients that get no registry.
+         * Detects a failure to read a successful response. That exception occurs outside the client's interceptors, so
+         * only its Micrometer observation sees it. Spring Boot adds this bean to the application's observation
+         * registry. The next two beans attach it to clients that get no registry.
          */
         @Bean
         ReadFailureObserver assentReadFailures() {

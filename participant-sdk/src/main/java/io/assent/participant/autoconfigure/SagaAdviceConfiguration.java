@@ -23,8 +23,8 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Registers the advisors of the saga annotations. They resolve other beans only when a method is first called.
  *
- * <p>A {@link TransactionalPositionAdvisor} runs just outside a method's {@code @Transactional}. A plain advisor runs
- * inside it, so its writes commit together with the method's own.
+ * <p>A {@link TransactionalPositionAdvisor} runs just outside a method's {@code @Transactional}. A
+ * {@link DefaultPointcutAdvisor} runs inside the transaction, so its writes commit together with the method's own.
  */
 @Configuration(proxyBeanMethods = false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
@@ -53,7 +53,7 @@ final class SagaAdviceConfiguration {
                 SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().record(call));
     }
 
-    /** Claims a step's record inside the local transaction of its {@code @Compensate} method. */
+    /** Claims a step's record by deleting it inside the local transaction of the step's {@code @Compensate} method. */
     @InfrastructureBean
     static Advisor assentSagaClaimAdvisor(ObjectProvider<StepCallbacks> provider) {
         Supplier<StepCallbacks> callbacks = SingletonSupplier.of(provider::getObject);
@@ -61,13 +61,19 @@ final class SagaAdviceConfiguration {
                 call -> callbacks.get().claim(call));
     }
 
-    /** Detects that an aspect of the application has skipped one of these methods or hidden its exception. */
+    /**
+     * Detects that an aspect of the application has skipped a saga, step or compensation method, or has hidden that
+     * method's exception.
+     */
     @InfrastructureBean
     static MethodOutcomes assentSagaMethodOutcomes() {
         return new MethodOutcomes();
     }
 
-    /** Returns the runner of steps, which only a participant has. The first call creates it, and so its tables. */
+    /**
+     * Returns the runner of steps, which only a participant has. The bean is lazy, so the first call creates it, and
+     * thereby creates or validates the tables for steps.
+     */
     static StepRunner requireRunner(ObjectProvider<StepRunner> runner) {
         return runner.getIfAvailable(() -> {
             throw new StartupRefusedException(

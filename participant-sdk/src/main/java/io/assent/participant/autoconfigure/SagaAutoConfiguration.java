@@ -48,8 +48,9 @@ public final class SagaAutoConfiguration {
         return () -> {
             StepCatalog catalog = context.getBean(StepCatalog.class);
             SdkMode mode = SdkMode.of(context.getEnvironment());
-            if (mode == SdkMode.INACTIVE && catalog.anyUser().isPresent()) {
-                throw InactiveAutoConfiguration.notConfigured(catalog.anyUser().get() + " uses sagas");
+            if (mode == SdkMode.INACTIVE && catalog.anyAnnotatedClass().isPresent()) {
+                throw InactiveAutoConfiguration.notConfigured(
+                        catalog.anyAnnotatedClass().get() + " uses sagas");
             }
             if (mode == SdkMode.ACTIVE && catalog.hasSteps()) {
                 SagaAdviceConfiguration.requireRunner(context.getBeanProvider(StepRunner.class));
@@ -90,7 +91,7 @@ public final class SagaAutoConfiguration {
     @ConditionalOnSdkMode(SdkMode.INACTIVE)
     static final class Inactive {
 
-        /** Explains the failure to an application that injects it. */
+        /** Fails with an explanation if the application injects {@link Sagas} although the SDK is not configured. */
         @Bean
         @Lazy
         @SuppressWarnings("DoNotCallSuggester") // Only Spring calls it.
@@ -100,7 +101,7 @@ public final class SagaAutoConfiguration {
         }
     }
 
-    /** Steps run as ordinary methods, so that a test can call them. A saga fails. */
+    /** Leaves steps as ordinary methods, so that a test can call them. An attempt to run a saga throws. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnSdkMode(SdkMode.DISABLED)
     static final class Disabled {

@@ -56,7 +56,7 @@ public final class SagaStepAutoConfiguration {
         List<StepTable> tables = new ArrayList<>();
         for (ParticipantBeans participant : ParticipantBeans.all(beans)) {
             tables.add(stepTable(participant));
-            DatabaseConfiguration.prepareTables(participant, StepTable.SCHEMA, "Saga steps");
+            DatabaseConfiguration.setUpTables(participant, StepTable.SCHEMA, "Saga steps");
         }
         return new StepRunner(
                 () -> beans.getBean(StepCatalog.class),
@@ -67,7 +67,10 @@ public final class SagaStepAutoConfiguration {
                 observer.getIfAvailable(() -> SagaObserver.NONE));
     }
 
-    /** Stores the idempotency keys in the main database. The table is prepared only when the keys are started. */
+    /**
+     * Stores the idempotency keys in the main database. Their table is not created or validated until
+     * {@link SagaKeys#start} is called.
+     */
     @Bean
     @Lazy
     SagaKeys assentSagaKeys(ConfigurableApplicationContext context, LraClient coordinators) {
@@ -77,7 +80,7 @@ public final class SagaStepAutoConfiguration {
         return new SagaKeys(
                 table,
                 ThrowingConsumer.of(
-                        tables -> DatabaseConfiguration.prepareTables(main, tables, "The idempotency keys of sagas")),
+                        tables -> DatabaseConfiguration.setUpTables(main, tables, "The idempotency keys of sagas")),
                 coordinators,
                 context.getEnvironment().getProperty("spring.application.name"),
                 UnitAutoConfiguration.orm(context));
@@ -111,8 +114,8 @@ public final class SagaStepAutoConfiguration {
     }
 
     /**
-     * Receives the callbacks. It exists even if this release has no steps, so that a callback for a step of an earlier
-     * release fails with an explanation.
+     * Registers the servlet that receives the callbacks. It exists even if the application has no steps, so that a
+     * callback for a step of the application's earlier release fails with an explanation.
      */
     @Bean
     ServletRegistrationBean<SagaEndpoint> assentSagaEndpoint(
@@ -123,7 +126,10 @@ public final class SagaStepAutoConfiguration {
         return new ServletRegistrationBean<>(new SagaEndpoint(callbacks, participants), ParticipantPaths.SAGAS + "/*");
     }
 
-    /** A callback's signature is checked against the service's main endpoint, so its URL has no suffix. */
+    /**
+     * Returns a participant's table of steps and the authentication of its callbacks. A callback's signature is checked
+     * against the URL of the service's main endpoint, even for an additional database, so the URL suffix is empty.
+     */
     private static SagaEndpoint.Participant callbackRecipient(ParticipantBeans participant) {
         return new SagaEndpoint.Participant(
                 stepTable(participant), ParticipantWebAutoConfiguration.authentication(participant, ""));

@@ -19,9 +19,9 @@ import org.springframework.boot.ssl.SslBundles;
  *
  * <ul>
  *   <li>No secret. The service sends none, and only a signature can authenticate a coordinator.
- *   <li>One secret for everyone. The service sends it, and takes any caller that has it for a coordinator.
- *   <li>A client secret for each service, which it sends to the coordinators. A shared secret then serves only among
- *       peers, the other participants of a transaction.
+ *   <li>One secret for everyone. The service sends it, and treats every caller that presents it as a coordinator.
+ *   <li>A client secret for each service. The service sends its own to the coordinators. A shared secret then only
+ *       authenticates peers, which are the other participants of a transaction.
  * </ul>
  *
  * @param sharedSecret the value of {@code assent.security.secret}, or {@code null}
@@ -45,7 +45,7 @@ record ServiceSecurity(
     /** Returns the secret that is set directly or in a file, or null if neither is set. */
     private static @Nullable RotatingSecret read(String property, @Nullable String value, @Nullable Path file) {
         if (value != null && file == null) {
-            // A file may use only certain characters, but a value that is set directly is not held to that format.
+            // A secret in a file may use only certain characters. A direct value need only be valid in a header.
             return RotatingSecret.fixed(property, value);
         }
         return RotatingSecret.of(property, value, file, System::nanoTime);

@@ -46,8 +46,8 @@ import org.springframework.util.function.SingletonSupplier;
  * work</em>. The beans here intercept transaction managers, transactional methods and data sources, and report to the
  * {@link UnitOfWorkTracker}, which knows the units of each thread.
  *
- * <p>This applies even to a service without a participant ID. It has no branches, but work that would escape the
- * distributed transaction must still be rejected.
+ * <p>This configuration applies even to a service without a participant ID. Such a service has no branches, but work
+ * that would escape the distributed transaction must still be rejected.
  */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
@@ -62,8 +62,9 @@ public final class UnitAutoConfiguration {
     }
 
     /**
-     * Returns a function that captures the calling thread's values, such as its tenant, in an executor for its
-     * after-commit callbacks. Returns empty if no {@link ActionContext} bean declares such values.
+     * Returns a supplier of executors for after-commit callbacks. Each executor runs its tasks with the thread-bound
+     * values, such as the tenant, of the thread that called the supplier. Returns empty if no {@link ActionContext}
+     * bean declares such values.
      */
     private static Optional<Supplier<Executor>> contextCarrier(ListableBeanFactory beans) {
         return beans.getBeanNamesForType(ActionContext.class).length == 0

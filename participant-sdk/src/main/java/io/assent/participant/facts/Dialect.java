@@ -24,9 +24,10 @@ import javax.transaction.xa.Xid;
  * {@code recover}.
  *
  * <p>To add an engine, implement this interface with a no-argument constructor, and register the class under
- * {@code io.assent.participant.facts.Dialect} in {@code META-INF/spring.factories}. A dialect later on the class path
- * does not replace an earlier one, so {@link #isFor} must match only one engine. Then provide the scripts that create
- * the SDK's tables, in {@code io/assent/participant/schema}:
+ * {@code io.assent.participant.facts.Dialect} in {@code META-INF/spring.factories}. The SDK uses the first dialect that
+ * matches the database, and ignores those later on the class path, so {@link #isFor} must match only one engine. Also
+ * provide the scripts that create the SDK's tables, in {@code io/assent/participant/schema}. Their names begin with the
+ * dialect's {@link #name}:
  *
  * <ul>
  *   <li>{@code [name].sql} for the participant
@@ -39,11 +40,11 @@ public interface Dialect {
 
     /** How the database treats a prepared branch when its connection closes, and which connection may complete it. */
     enum Prepared {
-        /** Closing the connection rolls the branch back, so it is kept open until the decision (rule P8). */
+        /** Closing the connection rolls the branch back, so the connection stays open until the decision (rule P8). */
         LOST_WITH_CONNECTION,
         /** The branch outlives its connection, but no other connection can complete it while that one is open. */
         BOUND_TO_CONNECTION,
-        /** Any connection of the same user can complete the branch, so the preparing one is released immediately. */
+        /** Any connection of the same user can complete the branch, so its own is released right after the prepare. */
         FREE
     }
 
@@ -90,12 +91,12 @@ public interface Dialect {
 
     /**
      * Executes an INSERT with a lock timeout in the connection's open transaction. Later statements keep their previous
-     * lock timeout. A commit of the transaction must be durable when it returns.
+     * lock timeout. The dialect must also ensure that the transaction is durable as soon as its commit returns.
      *
      * @param lockTimeout the lock timeout, rounded up if the engine supports only whole seconds
      * @param values the values of the statement's parameters
-     * @throws SQLException the error of the INSERT itself, never that of a later statement. The transaction may be
-     *     unusable afterwards
+     * @throws SQLException the error of the INSERT itself, never that of a statement that this method runs after it.
+     *     The transaction may be unusable afterwards
      */
     void insert(Connection connection, Duration lockTimeout, String insert, String... values) throws SQLException;
 
@@ -122,8 +123,9 @@ public interface Dialect {
     boolean hasUncommittedChanges(Connection connection) throws SQLException;
 
     /**
-     * Returns whether a query that follows a transaction's first statement, an INSERT, sees everything that others had
-     * committed when the INSERT finished. It does not if the engine takes its snapshot when the INSERT starts.
+     * Returns whether a transaction that begins with an INSERT then sees the latest data. That is, a query after the
+     * INSERT must see everything that other transactions had committed when the INSERT finished. This is not the case
+     * if the engine takes the transaction's snapshot when the INSERT starts.
      *
      * @param isolation an isolation level constant of {@link Connection}
      */
@@ -132,8 +134,9 @@ public interface Dialect {
     }
 
     /**
-     * Returns whether auto-commit must be switched off explicitly. This is the case if the driver ignores the fetch
-     * size and buffers whole result sets in auto-commit mode, and XA does not change that mode.
+     * Returns whether the SDK must switch auto-commit off before it starts a branch. This is necessary if starting an
+     * XA transaction leaves the driver in auto-commit mode, and the driver then ignores the fetch size and buffers
+     * whole result sets.
      */
     default boolean needsAutoCommitOff() {
         return false;
@@ -163,7 +166,8 @@ public interface Dialect {
      *
      * @param resource the XA resource of a connection that has no branch
      * @param wanted selects the relevant XIDs, because the database may also list those of other applications
-     * @param ended for an engine that can list the XID of a branch that has already ended, as H2 does after a crash
+     * @param ended tests whether a listed branch has already ended. A dialect needs it only if its engine can list such
+     *     a branch, as H2 does after a crash
      */
     default List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
             throws XAException, SQLException {

@@ -18,15 +18,17 @@ import java.util.function.Function;
  * They throw the following exceptions:
  *
  * <ul>
- *   <li>{@link IllegalArgumentException} if the path is not valid, as described for {@link #resolve}, its parent
- *       directory does not exist, or it names something other than a regular file
+ *   <li>{@link IllegalArgumentException} if {@link #resolve} would reject the path, if its parent directory does not
+ *       exist, or if it names something other than a regular file
  *   <li>{@link FileConflictException} if another transaction keeps the file locked, or its superclass
  *       {@code CannotAcquireLockException} if the database denies the lock and no holder is known
  *   <li>{@link IllegalStateException} if the transaction has already attempted to change the file, even if a savepoint
  *       has undone that attempt
- *   <li>{@link java.io.UncheckedIOException} if the change cannot be staged, for example because the disk is full. The
- *       transaction then aborts, even if the caller catches the exception. After the others, it can continue.
+ *   <li>{@link java.io.UncheckedIOException} if the change cannot be staged, for example because the disk is full
  * </ul>
+ *
+ * <p>After an {@code UncheckedIOException}, the transaction aborts even if the caller catches the exception. After the
+ * other exceptions, the transaction can continue.
  *
  * <p>A new file gets the group and default ACL of its directory. A replaced file keeps its group and POSIX permissions,
  * but loses its owner and other attributes, and gets the default ACL. The target of a move follows the same rules, and
@@ -52,14 +54,18 @@ public interface TransactionalFiles {
     /**
      * Deletes a file. A file that does not exist is not an error.
      *
-     * @throws FileConflictException if the file has been written since this transaction passed it to {@link #resolve}.
-     *     The check covers the first 100,000 paths of a request.
+     * @throws FileConflictException if the file has been written since this transaction passed it to {@link #resolve},
+     *     because the deletion would lose the new content. The check covers the first 100,000 paths that a request
+     *     resolves.
      */
     void delete(String path);
 
     /**
      * Locks two files, writes the content of the source to the target as {@link #write} does, and deletes the source.
      * The transaction aborts if the source does not exist.
+     *
+     * <p>The SDK's bean implements this method. The default implementation throws an
+     * {@link UnsupportedOperationException}, and exists so that older implementations of this interface still compile.
      */
     default void move(String source, String target) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement move.");

@@ -37,9 +37,10 @@ final class AbortExplanation {
 
     private AbortExplanation() {}
 
-    /** Returns the exception with an explanation added, if the responses seen in the context provide one. */
+    /** Returns a new exception with an explanation if a missed response explains the abort, or else the given one. */
     static TransactionAbortedException explain(
             TransactionAbortedException abort, TransactionContext context, CoordinatorClient coordinators) {
+        // These are the branches that responses have reported, and this service's own.
         List<BranchMember> seen = ContextState.of(context).answerMembers();
         AbortReason reason = withUnreportedBranch(abort, seen, coordinators);
         String lostCall = ContextState.of(context).outgoing().lostCall();
@@ -52,7 +53,8 @@ final class AbortExplanation {
     }
 
     /**
-     * If the reason for a mismatch names no branch, looks for one that the coordinators know and no response reported.
+     * Returns the reason for the abort. If it is a {@code BRANCH_MISMATCH} that names no branch, this method tries to
+     * add a branch that the coordinators know and that no response has reported.
      */
     private static AbortReason withUnreportedBranch(
             TransactionAbortedException abort, List<BranchMember> seen, CoordinatorClient coordinators) {
@@ -98,7 +100,10 @@ final class AbortExplanation {
                 : explainUncountedCall(reason, reported, lostCall);
     }
 
-    /** Replaces the coordinator's message, which lists the same causes, but with less knowledge. */
+    /**
+     * Returns a message for a branch that no response has reported, or null unless the reason is a mismatch. The
+     * message replaces the coordinator's, which lists the same causes but cannot tell whether a response was lost.
+     */
     private static @Nullable String explainOmittedBranch(AbortReason reason, String branch, @Nullable String lostCall) {
         if (reason.code() != AbortReason.Code.BRANCH_MISMATCH) {
             return null;
@@ -106,12 +111,16 @@ final class AbortExplanation {
         return lostCall != null ? lostResponse(lostCall, branch) : neverReported(branch);
     }
 
-    /** Extends the coordinator's message if the branch may have executed more calls than this service has counted. */
+    /**
+     * Returns the coordinator's message with an explanation if the branch may have executed more calls than this
+     * service has counted, or else null.
+     */
     private static @Nullable String explainUncountedCall(
             AbortReason reason, BranchMember reported, @Nullable String lostCall) {
         if (lostCall != null && reason.code() == AbortReason.Code.VOTE_NO) {
             return append(reason, lostResponse(lostCall, reported.participant()));
         }
+        // calls() is the count that the branch has reported, and seen() is the number of responses that have arrived.
         Integer executed = reported.member().calls();
         if (executed != null && executed > reported.seen()) {
             return append(reason, tooFewResponses(reported.participant(), executed, reported.seen()));

@@ -27,8 +27,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>A new transaction passes through nested steps, from the outside in:
  *
  * <ol>
- *   <li>{@link #initiateOutermost} waits until the thread may initiate one. A thread that is already in a transaction
- *       skips this step.
+ *   <li>{@link #initiateOutermost} waits until the service admits another initiating thread. A thread that is already
+ *       in a distributed transaction skips this step.
  *   <li>{@link #initiate} creates the context and the observation.
  *   <li>{@link #runBound} binds the context to the thread.
  *   <li>{@link #runAndComplete} commits or aborts after the work.
@@ -80,7 +80,8 @@ record CoordinatedRunner(
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
         if (settings.propagation() != Propagation.REQUIRES_NEW) {
-            // This transaction would survive the abort of a caller's transaction or saga, which may deserve a warning.
+            // A caller may have a transaction or saga that it has not propagated. The new transaction would survive
+            // that caller's abort, so this report lets the SDK log a warning.
             WriteWatch.report("begins its own transaction");
         }
         // Initiators must leave some request threads free for the requests that complete their transactions.
@@ -95,7 +96,10 @@ record CoordinatedRunner(
         }
     }
 
-    /** Runs the work in the thread's transaction. As in Spring, a failure can only mark that as rollback-only. */
+    /**
+     * Runs the work in the thread's transaction. As in Spring, a failure does not end that transaction, but can mark it
+     * rollback-only.
+     */
     private <T extends @Nullable Object> T join(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
@@ -114,7 +118,10 @@ record CoordinatedRunner(
         }
     }
 
-    /** Marks the transaction rollback-only. An optional request postpones that, because its work may yet be undone. */
+    /**
+     * Marks the transaction rollback-only. An optional call postpones the mark as long as it can still respond with an
+     * error, because the call's work may yet be undone without an abort.
+     */
     private static void markFailed(ContextState state, String message) {
         AbortReason reason = new AbortReason(AbortReason.Code.INITIATOR, null, message);
         boolean postponed = state.incoming().deferAbort(reason);
@@ -154,7 +161,8 @@ record CoordinatedRunner(
         TransactionId id = new KeyedTransactions(coordinators).begin(beginRequest(settings), key, settings.timeout());
         InitiatorLog.began(settings, id);
         TransactionContext context = newContext(settings, () -> id);
-        TransactionId unused = context.id(); // Starts the timeout, which thus excludes any wait for a duplicate.
+        // The first call of id() starts the timeout, which thus excludes any wait for a transaction with the same key.
+        TransactionId unused = context.id();
         return context;
     }
 
@@ -206,7 +214,8 @@ record CoordinatedRunner(
         try {
             return work.run(context);
         } finally {
-            // Not try-with-resources: a failure to close must replace the work's exception, which might allow a commit.
+            // A failure to close must replace the work's exception. Try-with-resources would only suppress that
+            // failure, and the rollback rules for the work's exception could then let the transaction commit.
             entered.close();
         }
     }

@@ -72,8 +72,8 @@ public final class DistributedTransactionTemplate {
     }
 
     /**
-     * Returns a template that gives its transactions this {@linkplain DistributedTransactional#labels label}, in
-     * addition to those with other names.
+     * Returns a template that gives its transactions this {@linkplain DistributedTransactional#labels label}. Labels
+     * with other names are kept.
      *
      * @param value the value, or null or a blank text for no label
      * @throws IllegalArgumentException if the name is invalid, or there are more than 15 labels
@@ -88,7 +88,10 @@ public final class DistributedTransactionTemplate {
         return with(settings.name(), settings.protocol(), settings.timeout(), propagation, settings.repeatableCalls());
     }
 
-    /** Returns a template for work whose calls can safely be retried or left without a response. */
+    /**
+     * Returns a template for work whose calls to other services can safely be retried or left without a response. By
+     * default, a call that may write and receives no response marks the transaction rollback-only.
+     */
     public DistributedTransactionTemplate withRepeatableCalls() {
         return with(settings.name(), settings.protocol(), settings.timeout(), settings.propagation(), true);
     }
@@ -105,7 +108,8 @@ public final class DistributedTransactionTemplate {
     }
 
     /**
-     * Returns a template like {@link #withIdempotencyKey(String)} that also rejects the key for another request.
+     * Returns a template like {@link #withIdempotencyKey(String)} that also rejects the reuse of the key for a
+     * different request.
      *
      * @param fingerprint a description of the request that is the same for every retry, or null. A retry with another
      *     fingerprint is rejected with the problem {@code idempotency-conflict}

@@ -20,12 +20,12 @@ import java.lang.annotation.Target;
  * }
  * </pre>
  *
- * <p>In a service with a database, put the annotation where {@code @Transactional} is. That local transaction then
+ * <p>In a service with a database, put this annotation next to {@code @Transactional}. The local transaction then
  * commits or rolls back with the distributed one, and takes a connection only at its first statement.
  *
- * <p>The transaction begins with the first outgoing call or the first local work. It commits when the method returns,
- * and aborts if the method throws an exception that matches the rollback rules. Only the method that begins a
- * transaction commits it.
+ * <p>The distributed transaction begins with the first outgoing call or the first local work. It commits when the
+ * method returns, and aborts if the method throws an exception that matches the rollback rules. Only the method that
+ * begins a transaction commits it.
  *
  * <p>That method throws {@link io.assent.participant.TransactionAbortedException} if the transaction aborted although
  * the method returned normally, {@link io.assent.participant.OutcomeUnknownException} if no coordinator reported the

@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
  * Runs the callbacks that the application has {@linkplain TransactionContext#registerSynchronization registered} with
- * one transaction that this service has initiated. {@link TransactionCompletion} decides when, on the initiating
+ * one transaction that this service has initiated. {@link TransactionCompletion} calls this class on the initiating
  * thread.
  */
 final class InitiatorCallbacks {

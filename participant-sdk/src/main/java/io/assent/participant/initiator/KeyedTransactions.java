@@ -24,9 +24,10 @@ import org.springframework.util.backoff.ExponentialBackOff;
 /**
  * Begins the transaction for an idempotency key, so that at most one transaction with that key commits.
  *
- * <p>A coordinator binds a key to one transaction, even if that aborts, but the application must be able to retry after
- * an abort. Each attempt therefore has a key of its own: {@code <hash>-1}, {@code <hash>-2} and so on. Every call walks
- * through these from the first, and begins a new attempt only after all earlier ones are known to have aborted.
+ * <p>A coordinator binds a key to one transaction, even if that transaction aborts, but the application must be able to
+ * retry after an abort. Each attempt therefore sends the coordinator a key of its own: {@code <hash>-1},
+ * {@code <hash>-2} and so on, where the hash covers the initiator's name and the application's key. Every call tries
+ * these keys in order from the first, and begins a new attempt only after all earlier ones are known to have aborted.
  */
 record KeyedTransactions(CoordinatorClient coordinators) {
 
@@ -41,7 +42,8 @@ record KeyedTransactions(CoordinatorClient coordinators) {
     private static final Duration GRACE = Duration.ofSeconds(2);
 
     /**
-     * Returns a new transaction, after waiting for an undecided attempt.
+     * Begins a new attempt, and returns its transaction. If an earlier attempt is undecided, first waits for its
+     * outcome.
      *
      * @throws TransactionAlreadyCommittedException if an earlier attempt committed
      * @throws TransactionInProgressException if an earlier attempt is still undecided after the timeout
@@ -66,7 +68,10 @@ record KeyedTransactions(CoordinatorClient coordinators) {
                 + " aborted, and none has committed. Fix the cause, then retry with a new key.");
     }
 
-    /** Adds the fingerprint as a label, because a coordinator rejects a known key whose request has other labels. */
+    /**
+     * Adds the fingerprint, which describes the application's request, as a label. A coordinator rejects a known key if
+     * the labels differ, and so detects a key that is reused for another request.
+     */
     private static BeginRequest withFingerprint(BeginRequest plain, @Nullable String fingerprint) {
         if (fingerprint == null) {
             return plain;
@@ -90,7 +95,7 @@ record KeyedTransactions(CoordinatorClient coordinators) {
             try {
                 transaction = coordinators.get(id, until);
             } catch (CoordinatorUnavailableException e) {
-                // That exception would suggest to the caller that no transaction has begun.
+                // A CoordinatorUnavailableException would tell the caller that no transaction has begun.
                 TransactionInProgressException undecided = new TransactionInProgressException(id);
                 undecided.addSuppressed(e);
                 throw undecided;

@@ -44,7 +44,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
     private <T extends @Nullable Object> T initiate(
             TransactionSettings settings, int localPropagation, DistributedTransactions.Work<T> work) throws Throwable {
         TransactionContext context = newContext(settings);
-        LocalTransaction local = localTransaction(localPropagation);
+        LocalTransaction local = beginOrJoinLocal(localPropagation);
         TransactionContext.Scope bound = context.bind();
         T result;
         try {
@@ -54,6 +54,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
             passCallbacksToSpring(context);
             local.commitUnlessRollbackOnly(context);
         }
+        // The work has returned normally. It expects a rollback only if it has set the rollback-only mark itself.
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
         if (reason != null && !ContextState.of(context).isRollbackDeliberate()) {
             throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
@@ -64,7 +65,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
     private <T extends @Nullable Object> T join(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
-        LocalTransaction local = localTransaction(TransactionDefinition.PROPAGATION_REQUIRED);
+        LocalTransaction local = beginOrJoinLocal(TransactionDefinition.PROPAGATION_REQUIRED);
         TransactionContext.Scope joined = ContextState.of(context).join();
         try {
             return runAndApplyRollbackRules(context, settings, work);
@@ -88,7 +89,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
     }
 
     /** Begins or joins a Spring transaction, according to a propagation constant of {@link TransactionDefinition}. */
-    private LocalTransaction localTransaction(int propagation) {
+    private LocalTransaction beginOrJoinLocal(int propagation) {
         PlatformTransactionManager local = manager.get().orElseGet(ResourcelessTransactions::new);
         return new LocalTransaction(local, local.getTransaction(new DefaultTransactionDefinition(propagation)));
     }

@@ -30,8 +30,9 @@ final class MixedOutcomes {
     }
 
     /**
-     * Creates the exception for a commit that another client requested, as any client that knows the id can. Branches
-     * that its request did not list are rolled back (rule L2).
+     * Creates the exception for a transaction that a client other than the initiator has committed. Any client that
+     * knows the transaction's ID can request the commit. Branches that its commit request did not list are rolled back
+     * (rule L2).
      *
      * @param decided the committed transaction, or null if the coordinator has not described it
      */

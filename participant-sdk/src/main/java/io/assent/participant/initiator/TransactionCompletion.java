@@ -19,6 +19,7 @@ import io.assent.protocol.wire.AbortLabel;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +34,17 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * <p>{@link CoordinatedRunner} calls {@link #commitUnlessRollbackOnly} if the initiating method returns, and {@link
  * #completeAfterException} if it throws. Any exception then leads to {@link #abortUnlessCompleted}, and {@link
  * #afterCompletion} always comes last. All of this happens on the initiating thread.
+ *
+ * <p>A transaction without an idempotency key obtains its ID on first use. If it has none by the time it completes, no
+ * commit or abort request is sent.
  */
 final class TransactionCompletion {
 
     /** How long after the deadline the outcome is still requested. */
     private static final Duration COMMIT_GRACE_PERIOD = Duration.ofSeconds(10);
+
+    /** Limits the retries of {@link #lookUp}. It is short, because the caller waits although the commit is known. */
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(DistributedTransactions.class);
 
@@ -51,7 +58,10 @@ final class TransactionCompletion {
     /** The service's name in the messages that operators see. */
     private final String initiator;
 
-    /** The outcome as far as it is known, for the callbacks. It stays unknown if the outcome is mixed. */
+    /**
+     * The outcome as far as it is known, for the callbacks. It stays unknown if only a part of the transaction has
+     * taken effect (see {@link MixedOutcomes}).
+     */
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
 
     /** Whether a commit or abort request may have been sent. */
@@ -74,7 +84,8 @@ final class TransactionCompletion {
 
     /**
      * Completes a transaction whose work has thrown an exception. As in Spring, the rollback rules may let it commit.
-     * If this method returns, the caller rethrows the work's exception. If it throws, its exception replaces that one.
+     * If this method returns, the caller rethrows {@code failure}. An exception from this method replaces
+     * {@code failure}.
      */
     void completeAfterException(Throwable failure, Predicate<Throwable> rollbackOn) {
         abortAndThrowIfDeadlockVictim(failure);
@@ -93,8 +104,8 @@ final class TransactionCompletion {
     }
 
     /**
-     * Commits the transaction, or aborts it if it is or becomes rollback-only. An abort causes an exception, unless the
-     * initiating method has asked for it.
+     * Commits the transaction, or aborts it if it is or becomes rollback-only. After an abort, this method throws,
+     * unless the initiating method has asked for the rollback.
      */
     void commitUnlessRollbackOnly() {
         finishWork();
@@ -128,8 +139,8 @@ final class TransactionCompletion {
     }
 
     /**
-     * Ends a transaction that was chosen to break a deadlock. The exception is the same in whichever service the lock
-     * wait was cancelled, so that the application can retry on one exception type.
+     * Aborts the transaction if it was chosen to break a deadlock. The exception does not depend on the service in
+     * which the lock wait was cancelled, so that the application can retry on one exception type.
      */
     private void abortAndThrowIfDeadlockVictim(@Nullable Throwable failure) {
         if (state.isDeadlockVictim()) {
@@ -141,8 +152,8 @@ final class TransactionCompletion {
     }
 
     /**
-     * At the deadline, the SDK rejects a branch's further statements (rule P15), so the work fails with a data access
-     * exception. This reports the timeout instead.
+     * Reports a timeout if the deadline has caused the failure. At the deadline, the SDK rejects a branch's further
+     * statements (rule P15), so the application would otherwise see a data access exception.
      */
     private void abortAndThrowIfEndedByDeadline(Throwable failure) {
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
@@ -216,9 +227,10 @@ final class TransactionCompletion {
     }
 
     /**
-     * A rejection does not prove that the transaction has aborted: an earlier commit request may have succeeded
-     * although its response was lost. An abort request reveals the outcome. Returns only if the transaction has
-     * committed with this initiator's branches.
+     * Determines the outcome after a coordinator has rejected the commit request. The rejection does not prove that the
+     * transaction has aborted: an earlier commit request may have succeeded although its response was lost. This method
+     * therefore sends an abort request, whose response reveals the outcome. It returns only if the transaction has
+     * committed with the branches that this initiator has listed.
      */
     private void resolveRejectedCommit(
             TransactionId transaction, CoordinatorRefusedException rejection, Deadline until) {
@@ -233,7 +245,22 @@ final class TransactionCompletion {
             throw MixedOutcomes.committedByAnotherClient(
                     transaction, state, rejection.problem().current());
         }
+        state.committed();
+        lookUp(transaction).ifPresent(MixedOutcomes::throwIfUnresolved);
         status = TransactionSynchronization.STATUS_COMMITTED;
+    }
+
+    /**
+     * Reads a committed transaction, because the response to the abort request does not list heuristic outcomes.
+     * Returns empty if the read fails, which does not make the commit uncertain.
+     */
+    private Optional<TransactionView> lookUp(TransactionId transaction) {
+        try {
+            return Optional.of(coordinators.get(transaction, Deadline.in(LOOKUP_TIMEOUT)));
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to check a committed transaction for heuristic outcomes: transaction={}", transaction, e);
+            return Optional.empty();
+        }
     }
 
     private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {

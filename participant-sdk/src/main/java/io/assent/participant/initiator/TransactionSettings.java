@@ -37,7 +37,7 @@ public record TransactionSettings(
 
     private static final int MAX_NAME_LENGTH = 128;
 
-    /** The coordinators accept one more, which holds the fingerprint of an idempotency key. */
+    /** The coordinators accept one more label, which the SDK reserves for the fingerprint of an idempotency key. */
     private static final int MAX_LABELS = 15;
 
     private static final int MAX_LABEL_NAME_LENGTH = 64;
@@ -71,10 +71,10 @@ public record TransactionSettings(
      * Returns settings in which a label has this value, or is absent if the value is null or blank. A long value is
      * truncated, because the application's data must not fail the transaction.
      *
-     * @throws IllegalArgumentException if the name is invalid, or there are too many labels
+     * @throws IllegalArgumentException if the label's name is invalid, or there are too many labels
      */
     public TransactionSettings withLabel(String label, @Nullable String value) {
-        // A search separates the name from the value with a colon.
+        // A colon is forbidden because a search by label uses it to separate the name from the value.
         if (label.isBlank()
                 || label.length() > MAX_LABEL_NAME_LENGTH
                 || label.contains(":")

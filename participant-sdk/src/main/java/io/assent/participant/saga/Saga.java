@@ -7,9 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Runs a method in a new saga. The saga closes when the method returns, and is cancelled if the method throws any
- * exception, checked or not, or responds with an error status through its result or the servlet response.
- * The coordinator then compensates its {@linkplain SagaStep steps}, latest first.
+ * Runs a method in a new saga. When the method returns, the saga <i>closes</i>, and its {@linkplain SagaStep steps}
+ * stay in effect. The saga is <i>cancelled</i> instead if the method throws any exception, checked or not, or responds
+ * with an error status through its result or the servlet response. The coordinator compensates the steps of a cancelled
+ * saga, latest first.
  *
  * <pre>
  * &#64;Saga(timeout = "2m")
@@ -37,8 +38,8 @@ public @interface Saga {
 
     /**
      * The time after which the saga is cancelled unless it has closed. If the service crashes, compensation begins only
-     * then. {@linkplain #idempotencyKey Resuming} the saga does not extend it. Accepts a duration such as {@code 30s}
-     * or {@code PT30S}, or a property placeholder.
+     * when this timeout expires. {@linkplain #idempotencyKey Resuming} the saga does not extend the timeout. Accepts a
+     * duration such as {@code 30s} or {@code PT30S}, or a property placeholder.
      */
     String timeout() default "5m";
 
@@ -47,7 +48,8 @@ public @interface Saga {
 
     /**
      * A SpEL expression, such as {@code "#order.id"}, for the business key by which operators recognize the saga. The
-     * coordinators store its first 128 characters. Sagas with the same key are independent of each other.
+     * coordinators store its first 128 characters. Unlike an {@link #idempotencyKey}, this key is only a label: sagas
+     * with the same key are independent of each other.
      */
     String key() default "";
 
@@ -65,13 +67,13 @@ public @interface Saga {
      * throws {@link SagaAlreadyClosedException}. A concurrent duplicate waits for the outcome, and throws
      * {@link SagaInProgressException} after twice {@code assent.initiator.timeout}.
      *
-     * <p>The service must be a participant, because it stores the keys in its database. The saga cannot be nested, and
-     * all of its steps must use Assent's SDK or clients.
+     * <p>The service must be a participant, because it stores the keys in its database. A saga with an idempotency key
+     * cannot be nested in another, and all of its steps must use Assent's SDK or clients.
      *
      * @since 0.1.0
      */
     String idempotencyKey() default "";
 
-    /** Whether the method needs an enclosing saga. */
+    /** Whether the method needs an enclosing saga. By default, it starts a top-level saga if the thread has none. */
     SagaPropagation propagation() default SagaPropagation.NESTED;
 }

@@ -8,12 +8,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The saga in which the current thread works, either started by this service or received with a request. The HTTP
- * clients that the SDK configures send its URL in the {@value #HEADER} header.
+ * The saga in which the current thread works. This service has either started the saga or received it with a request.
+ * The HTTP clients that the SDK configures send the saga's URL in the {@value #HEADER} header.
  *
- * <p>The SDK carries a context to circuit breakers and to {@code @Async} methods that return a future. It reaches any
- * other thread through {@link #bind} or Micrometer's context propagation. It is immutable, apart from a record that
- * only the SDK uses.
+ * <p>The SDK propagates a context to circuit breakers and to {@code @Async} methods that return a future. For any other
+ * thread, use {@link #bind} or Micrometer's context propagation. A context is immutable, apart from state that only the
+ * SDK uses.
  */
 public final class SagaContext {
 
@@ -82,17 +82,26 @@ public final class SagaContext {
         return SagaBinding.suspend();
     }
 
-    /** Returns the URL that identifies the saga. It may suffice to end the saga, so do not publish it. */
+    /**
+     * Returns the URL that identifies the saga. Do not publish it, because anyone who knows it may be able to end the
+     * saga.
+     */
     public String url() {
         return url;
     }
 
-    /** Returns the last path segment of the URL, which identifies the saga at every coordinator. */
+    /**
+     * Returns the last path segment of the URL, which identifies the saga at every coordinator. It includes the secret
+     * part of the URL, so log {@link #toString()} instead.
+     */
     public String id() {
         return id;
     }
 
-    /** Returns the ID under which operators find the saga. It omits the secret part of the URL, and is safe to log. */
+    /**
+     * Returns the ID under which operators find the saga. It is the {@link #id()} without its secret part, and is safe
+     * to log.
+     */
     @Override
     public String toString() {
         int startOfSecret = id.indexOf('-');

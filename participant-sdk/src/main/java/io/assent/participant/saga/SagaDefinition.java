@@ -39,7 +39,7 @@ public final class SagaDefinition {
      * Returns a definition without keys.
      *
      * @param name a human-readable name of at most 128 characters
-     * @param timeout the time after which the saga is cancelled unless it has closed
+     * @param timeout the time after which the saga is cancelled unless it has closed (ended successfully)
      */
     public static SagaDefinition of(String name, Duration timeout) {
         return new SagaDefinition(name, timeout, null, null, null);
@@ -60,7 +60,8 @@ public final class SagaDefinition {
     }
 
     /**
-     * Returns a definition like {@link #withIdempotencyKey(String)} that also rejects the key for another request.
+     * Returns a definition like {@link #withIdempotencyKey(String)}, with a fingerprint that detects the reuse of the
+     * key for a different request.
      *
      * @param fingerprint a description of the request, or null. A call with the same key and another fingerprint throws
      *     {@link SagaException}.

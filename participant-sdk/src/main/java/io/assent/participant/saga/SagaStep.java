@@ -9,7 +9,8 @@ import java.lang.annotation.Target;
 
 /**
  * Runs a method as a step of the current saga. The method's changes commit at once, in one transaction with a record
- * of its arguments and result. If the saga is cancelled, the {@link Compensate} method of the same name receives these.
+ * of its arguments and result. If the saga is cancelled, the step's <i>compensation</i> undoes the changes. The
+ * compensation is the {@link Compensate} method that names the step, and it can take the stored values as parameters.
  *
  * <pre>
  * &#64;SagaStep("room")
@@ -25,13 +26,13 @@ import java.lang.annotation.Target;
  * }
  * </pre>
  *
- * <p>Put the annotation where {@code @Transactional} is, because it is a transaction boundary.
+ * <p>A step is a transaction boundary, so put this annotation where {@code @Transactional} is.
  *
  * <p>Any exception, checked or not, rolls the step back.
  *
- * <p>The values that the compensation takes must survive a round trip through JSON. It receives each argument as it was
- * before the step. A step that changes such an argument, as {@code save} does by setting the ID, must therefore also
- * return it, and the compensation must take that result.
+ * <p>The values that the compensation takes must survive a round trip through JSON. The compensation receives each
+ * argument as it was before the step. If the step changes one of these arguments, as {@code save} does by setting the
+ * ID, the step must therefore also return that argument, and the compensation must take the result.
  *
  * <p>Without a service layer, the method may be that of a controller. Objects such as the servlet request are never
  * stored. A header, a cookie or the principal is stored only if the compensation takes it. A response with status 4xx
@@ -46,8 +47,8 @@ import java.lang.annotation.Target;
  *
  * <ul>
  *   <li>A repeated call returns the stored result, or throws {@link IllegalStateException} if an argument differs.
- *   <li>Without a key, a second call counts as repeated only if it comes from a retry of the first call's HTTP request
- *       or {@link Sagas#run}. Any other second call is rejected.
+ *   <li>If the step has no key, a second call counts as repeated only if it comes from a retry of the HTTP request or
+ *       of the {@link Sagas#run} that made the first call. Any other second call is rejected.
  *   <li>A call after the saga has ended throws {@link SagaEndedException}.
  * </ul>
  */
@@ -69,9 +70,9 @@ public @interface SagaStep {
     String key() default "";
 
     /**
-     * The behavior when the caller has no saga. By default, the call is rejected. With {@code LOCAL}, the method must
-     * have {@code @Transactional}, and runs as it does without this annotation, so it can join its caller's
-     * transaction.
+     * The behavior when the caller has no saga. By default, the call is rejected. With {@code LOCAL}, the method runs
+     * as it would without this annotation, so it can join its caller's transaction. {@code LOCAL} requires
+     * {@code @Transactional}.
      */
     BranchOutside outside() default BranchOutside.REFUSE;
 }

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  *       {@link #close} or {@link #cancel} it.
  * </ul>
  *
+ * <p>A saga either <i>closes</i>, so that its steps stay in effect, or is <i>cancelled</i>, so that they are
+ * compensated.
+ *
  * <p>The methods that contact a coordinator retry for {@code assent.initiator.timeout}. They throw {@link
  * IllegalArgumentException} for text that is not the URL of a saga.
  */
@@ -57,6 +60,9 @@ public interface Sagas {
      * Runs the work as {@link #execute} does, but returns normally if another call has closed the saga of the
      * definition's idempotency key.
      *
+     * <p>A decorator must override this method. The default implementation calls {@link #execute}, and cannot tell its
+     * {@link SagaAlreadyClosedException} from one that the work has thrown, so it passes both on.
+     *
      * @since 0.1.0
      */
     default void executeWithoutResult(SagaDefinition definition, Runnable work) {
@@ -80,8 +86,8 @@ public interface Sagas {
      * steps become part of the current saga. Each call runs its steps anew.
      *
      * @throws org.springframework.transaction.IllegalTransactionStateException if the thread has no saga
-     * @throws SagaCancelledException if the work has returned, but was compensated because a step may be in effect
-     *     that the work has not seen succeed
+     * @throws SagaCancelledException if the work has returned, but was compensated because one of its steps may have
+     *     taken effect without the work receiving a successful result, as after a timeout
      * @throws SagaException if a compensation fails or exceeds {@code assent.initiator.timeout}; the current saga then
      *     cannot close
      */
@@ -101,7 +107,8 @@ public interface Sagas {
      * Runs the work in the saga and returns its result. If the work throws, the saga stays active and any of the work's
      * steps may be in effect, so repeat the work or cancel the saga.
      *
-     * @throws SagaCancelledException if the work has ignored a call with an unknown outcome, which cancels the saga
+     * @throws SagaCancelledException if the work has returned although one of its calls has an unknown outcome. The
+     *     saga is then cancelled
      * @throws SagaException if no coordinator has confirmed the work's steps; repeat the work or cancel the saga
      */
     default <T extends @Nullable Object> T call(String saga, Supplier<T> work) {

@@ -13,9 +13,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Makes one attempt to confirm or cancel an action, for the {@link ActionWorker}. It confirms the action if the journal
- * has its result, which commits with the branch, and cancels it otherwise. The action is deleted only after that call
- * has succeeded (rules R4 and R5). No connection is held while the handler runs.
+ * Makes one attempt to confirm or cancel an action, for the {@link ActionWorker}. The action's result is stored inside
+ * the branch, so the journal has it only if the branch has committed. This class confirms an action that has a result,
+ * and cancels any other. It deletes the action only after the handler has succeeded (rules R4 and R5). No connection is
+ * held while the handler runs.
  *
  * <p>An attempt first claims the action, which keeps other instances away until the next retry is due. A slow call can
  * outlast that time and be repeated concurrently. Both calls then choose the same method, because the branch has ended.
@@ -59,7 +60,7 @@ record ActionCompletion(ActionJournal journal, ActionProperties settings) {
         }
     }
 
-    /** A future or a retry library may have wrapped the handler's exception. */
+    /** Searches the causes too, because a future or a retry library may have wrapped the handler's exception. */
     private static boolean isPermanent(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .limit(MAX_CAUSES)

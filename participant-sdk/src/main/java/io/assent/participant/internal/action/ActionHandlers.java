@@ -28,7 +28,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Finds and validates the application's {@link ActionHandler} beans. The journal stores a handler's bean name with each
- * action, so a handler can be found by that name or by an alias.
+ * action. A handler is found by its bean name or by an alias, so a renamed bean still receives its stored actions if it
+ * keeps the old name as an alias.
  *
  * <p>The beans are looked up after all singletons exist, because a handler may depend on a bean that runs actions.
  */
@@ -57,8 +58,9 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     }
 
     /**
-     * Returns the named form of a handler, which is either a bean or the target behind a bean's proxy.
+     * Returns the {@link NamedHandler} for a handler instance.
      *
+     * @param handler a handler bean, or the target behind that bean's proxy
      * @throws IllegalArgumentException if the handler is neither
      */
     NamedHandler of(@Nullable ActionHandler<?, ?> handler) {

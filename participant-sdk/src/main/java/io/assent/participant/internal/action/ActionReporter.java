@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports a participant's troubled actions to the coordinators, which show them in the console. An action is troubled
- * if an attempt to confirm or cancel it has failed, or if it has no handler. When the last one is gone, one empty
- * report clears the console, and then nothing is sent.
+ * if an attempt to confirm or cancel it has failed, or if it has no handler. When no troubled action remains, the
+ * reporter sends one empty report to clear the console, and then sends nothing until there is another.
  *
  * <p>The reporter has its own thread, so that a slow coordinator does not delay the {@link ActionWorker}.
  */
@@ -65,6 +65,7 @@ public final class ActionReporter extends PeriodicReporter {
     }
 
     private void send(ActionStatus status) {
+        // Without backlogs, the last scan has found no actions at all, so the query is skipped.
         ActionJournal.Troubled troubled = status.backlogs().isEmpty()
                 ? ActionJournal.Troubled.NONE
                 : worker.journal().troubled(status.unknownHandlers(), ActionReport.MAX_ACTIONS);

@@ -9,10 +9,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * The contents of the journal at the last successful scan, which covers the actions of all instances.
+ * The contents of the action journal at the last successful scan. All instances of a participant share the journal, so
+ * the figures cover the actions of all of them.
  *
  * @param unknownHandlers the handler names in the journal for which this instance has no bean
- * @param paused whether this instance neither confirms nor cancels
+ * @param paused whether this instance is configured not to confirm or cancel actions
  * @param error why the figures are not current, or null if they are
  */
 public record ActionStatus(
@@ -43,12 +44,15 @@ public record ActionStatus(
                 error != null ? error : other.error);
     }
 
-    /** Returns the number of actions that await the outcome, confirm or cancel. */
+    /** Returns the number of actions that wait for their transaction's outcome, or to be confirmed or cancelled. */
     public long pending() {
         return backlogs.stream().mapToLong(Backlog::pending).sum();
     }
 
-    /** Returns the number of pending actions whose call has thrown, or that this release cannot read. */
+    /**
+     * Returns the number of pending actions for which an attempt to confirm or cancel has failed, because the handler
+     * has thrown or this release cannot read the action.
+     */
     public long retrying() {
         return backlogs.stream().mapToLong(Backlog::retrying).sum();
     }

@@ -27,9 +27,13 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  * Schedules the confirm and cancel calls for the actions in one participant's journal. Every instance of the service
  * runs a worker on the same journal.
  *
- * <p>An action may be completed only after its branch has ended (rule R3). Until then its result is invisible, so it
- * would be cancelled although the branch may still commit. A visible result proves that the branch has ended. For an
- * action without one, a <em>probe</em> asks the database.
+ * <p>An action is work outside the database, such as a payment. Its <em>result</em> is a row that is written inside the
+ * branch, and so becomes visible only when the branch commits. To <em>complete</em> an action is to confirm it if its
+ * result is visible, and to cancel it otherwise.
+ *
+ * <p>An action may be completed only after its branch has ended (rule R3). Any earlier, it would be cancelled although
+ * the branch may still commit. A visible result proves that the branch has ended. For an action without one, a
+ * <em>probe</em> asks the database whether the branch has ended.
  *
  * <p>Two periodic tasks find the work. One watches the branches in which this instance has run actions, and probes each
  * as soon as it ends here. The other scans the journal for retries, and for the actions of instances that have stopped.
@@ -44,7 +48,7 @@ public final class ActionWorker extends PhasedLifecycle {
     private static final Duration WATCH_INTERVAL = Duration.ofMillis(100);
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Stops after the branches are drained, so that those that end during a shutdown still get their calls. */
+    /** Stops the worker after the drain, so that it still completes the actions of branches that end meanwhile. */
     private static final int PHASE = BranchDrain.LAST_PHASE - 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(ActionWorker.class);
@@ -145,7 +149,7 @@ public final class ActionWorker extends PhasedLifecycle {
         };
     }
 
-    /** Probes the watched branches that have ended here. One whose probe cannot start yet stays watched. */
+    /** Probes each watched branch that has ended in this instance. It stays watched until its probe is submitted. */
     private void probeEndedBranches() {
         Iterator<TransactionId> transactions = watched.keySet().iterator();
         while (transactions.hasNext()) {
@@ -168,8 +172,9 @@ public final class ActionWorker extends PhasedLifecycle {
     /**
      * Completes a transaction's actions if its branch has ended, and otherwise postpones them.
      *
-     * <p>The actions must be read first. A repeated call can open a new branch of the same transaction after the check,
-     * and a later read would include that branch's actions and cancel them too early.
+     * <p>The actions must be read before the check that the branch has ended. A repeated call can open a new branch of
+     * the same transaction after that check. A later read would include the new branch's actions, which would then be
+     * cancelled too early.
      */
     private void probe(TransactionId transaction) {
         List<PendingAction> actions = journal.ofTransaction(transaction);

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds back two things after a branch has committed, until its actions are confirmed:
+ * Delays the acknowledgement and the callbacks of a committed branch until the branch's actions are confirmed:
  *
  * <ul>
  *   <li>{@link #review} withholds the acknowledgement of the COMMIT message (rule R6). The coordinator meanwhile
@@ -25,14 +25,15 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #await} delays the application's after-commit callbacks, for a limited time.
  * </ul>
  *
- * @param fileAndCacheHandlers the names of the handlers whose changes a callback may read, and so waits longer for
+ * @param fileAndCacheHandlers the names of the handlers that change files and caches. {@link #await} waits longer for
+ *     their actions, because a callback may read those changes
  * @param maxWait how long to wait for one round of confirmations
  */
 public record ConfirmationGate(
         ActionJournal journal, ActionWorker worker, Set<String> fileAndCacheHandlers, Duration maxWait)
         implements CommitGate {
 
-    /** Short, because the request that carries the COMMIT waits too. */
+    /** The value for {@code maxWait}. It is short, because the request that carries the COMMIT waits too. */
     public static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     private static final Duration MAX_WAIT_FOR_FILES_AND_CACHES = Duration.ofSeconds(30);

@@ -27,8 +27,9 @@ import org.springframework.dao.DuplicateKeyException;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Runs actions in a participant. An action is an operation outside the database, which is reserved during a branch. The
- * {@link ActionWorker} confirms or cancels it after that branch has ended.
+ * Runs actions in a participant. An action is an operation outside the database, such as a payment. Its handler
+ * <em>reserves</em> the operation during a branch, and the {@link ActionWorker} confirms or cancels the reservation
+ * after that branch has ended.
  *
  * <p>The reservation runs between two writes to the {@link ActionJournal}:
  *
@@ -85,10 +86,10 @@ public final class JournaledActions implements ActionRunner {
 
     /**
      * Runs an action once in each branch of this service that may have changed data, as a cache invalidation needs. The
-     * branches commit one by one, and this way a confirm follows the last of them. If the action cannot be recorded,
-     * the transaction aborts.
+     * branches commit one by one, so only an action in each of them ensures that one is confirmed after the last
+     * commit. If the action cannot be recorded, the transaction aborts.
      *
-     * @param check throws if the action could never complete
+     * @param check runs first, and throws if the action could never complete
      */
     public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument, Consumer<A> check) {
         NamedHandler named = handlers.of(handler);
@@ -131,7 +132,10 @@ public final class JournaledActions implements ActionRunner {
         return result;
     }
 
-    /** Has the worker admit a new action in the unit's branch, and returns its intent, which is not written yet. */
+    /**
+     * Checks the worker's limits for a new action in the unit's branch, and has the worker watch that branch. Returns
+     * the action's intent, which is not written yet.
+     */
     private Intent admit(WritingUnit unit, NamedHandler handler, String storedArgument) {
         ActionWorker worker = workerOf(unit);
         worker.admit(unit.transaction(), handler.name());
@@ -145,7 +149,8 @@ public final class JournaledActions implements ActionRunner {
         try {
             journal.writeResult(unit.access(), intent, handler.resultCodec().write(result));
         } catch (RuntimeException | Error e) {
-            // The row may exist although the caller sees a failure, so this work must not commit.
+            // The result's row may exist although the caller sees a failure. A commit would then confirm the action, so
+            // this work must not commit.
             unit.access().recordViolation("the result of the action \"" + handler.name() + "\" was not stored: " + e);
             throw e;
         }

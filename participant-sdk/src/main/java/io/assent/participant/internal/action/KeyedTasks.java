@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks on virtual threads, at most one for each key. A task that finds {@value #MAX_TASKS} others running or
- * waiting is dropped, because the next scan of the journal finds its work again.
+ * Runs tasks on virtual threads, at most one for each key. Tasks beyond the given concurrency wait for their turn. A
+ * new task is dropped if {@value #MAX_TASKS} others are running or waiting. Its work is not lost, because the next scan
+ * of the action journal finds it again.
  *
  * <p>Tasks are never interrupted: H2 closes the database file when a thread that uses it is interrupted.
  */

@@ -12,8 +12,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Ties actions to the local Spring transaction, for tests that disable the SDK. Nothing is stored, and confirm or cancel
- * is called once, when that transaction completes.
+ * Ties actions to the local Spring transaction, for tests that disable the SDK. Nothing is stored, and confirm or
+ * cancel is called once, when that transaction completes.
  */
 public record LocalActions(ActionHandlers handlers) implements ActionRunner {
 
@@ -26,7 +26,7 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
         return (R) result;
     }
 
-    /** Takes no lock. */
+    /** Like {@link #run}, but reserves with the given function. It takes no lock. */
     @Override
     public <A, R> void runLocked(ActionHandler<A, R> handler, A argument, Lock lock, Function<UUID, R> reserve) {
         Completion completion = register(handlers.of(handler), argument);
@@ -44,7 +44,10 @@ public record LocalActions(ActionHandlers handlers) implements ActionRunner {
         return completion;
     }
 
-    /** Confirms one action if the transaction commits with its result, and cancels it otherwise. */
+    /**
+     * Completes one action. It confirms the action if the transaction commits and the action has a {@link #result}, and
+     * cancels it after a rollback or if there is no result.
+     */
     private static final class Completion implements TransactionSynchronization {
 
         private final UUID id = UUID.randomUUID();

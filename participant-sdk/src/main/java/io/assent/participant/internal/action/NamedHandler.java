@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * An {@link ActionHandler} bean, with the name under which the journal stores its actions.
  *
- * <p>Even {@code reserve} receives an argument that is read back from its JSON. All three methods therefore see the
- * same value, and one that does not survive storage is noticed before the commit rather than after it.
+ * <p>The bean's {@code confirm} and {@code cancel} receive an argument that is read back from its JSON, and so does
+ * {@code reserve}. All three methods therefore see the same value, and a value that does not survive storage is noticed
+ * before the commit rather than after it.
  *
- * <p>A <em>stored argument</em> is the text in the journal: the argument's JSON, which the caller's values, such as its
- * tenant, may precede.
+ * <p>A <em>stored argument</em> is the text in the journal. It contains the argument's JSON, which the caller's
+ * thread-bound values, such as its tenant, may precede.
  *
- * @param context captures the caller's values, and restores them for confirm and cancel
+ * @param context captures the caller's thread-bound values, and restores them for confirm and cancel
  * @param interceptors wrap every call of the bean, outermost first
  */
 record NamedHandler(
@@ -44,7 +45,7 @@ record NamedHandler(
         return argumentCodec.write(argument);
     }
 
-    /** Like {@link #writeArgument}, but with the current thread's values in front of the JSON. */
+    /** Like {@link #writeArgument}, but puts the caller's thread-bound values in front of the JSON. */
     String writeArgumentWithContext(@Nullable Object argument) {
         return context.prependTo(writeArgument(argument));
     }
@@ -77,6 +78,7 @@ record NamedHandler(
     }
 
     private void callIntercepted(Step step, UUID id, Runnable method) {
+        // HandlerThread only marks the current thread while the method runs.
         Runnable chain = () -> HandlerThread.run(method);
         for (ActionInterceptor interceptor : interceptors.reversed()) {
             Runnable inner = chain;

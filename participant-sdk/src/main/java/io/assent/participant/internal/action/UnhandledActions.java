@@ -15,10 +15,10 @@ import org.springframework.util.function.ThrowingSupplier;
 /**
  * Decides whether a service without action handlers may acknowledge a COMMIT.
  *
- * <p>Such a service records no actions, but another release of it may have, as during the rollout of its first handler.
- * This instance can then receive the COMMIT of a branch with actions. It withholds the acknowledgement until an
- * instance with the handler has confirmed them, because the transaction would otherwise be reported as committed too
- * early (rule R6).
+ * <p>Such a service records no actions. However, another release of the service may have recorded some, for example
+ * during the rollout of its first handler. This instance can then receive the COMMIT of a branch with actions. It
+ * withholds the acknowledgement until an instance with the handler has confirmed those actions, because the transaction
+ * would otherwise be reported as committed too early (rule R6).
  */
 public final class UnhandledActions implements CommitGate {
 
@@ -44,7 +44,10 @@ public final class UnhandledActions implements CommitGate {
         lookForTables();
     }
 
-    /** The branch may have run in a newer release, which has created the tables since this instance started. */
+    /**
+     * Looks for the tables again before the commit of a branch that may have run in another process. That process may
+     * run a newer release, which has created the tables since this instance started.
+     */
     @Override
     public void beforeForeignCommit() {
         lookForTables();
@@ -65,6 +68,8 @@ public final class UnhandledActions implements CommitGate {
         if (nextLog.isOver()) {
             logPendingActions();
         }
+        // A committed action that is still in the journal is not confirmed yet. An empty reply makes the coordinator
+        // send COMMIT again.
         return journal.ofTransaction(acknowledgement.transaction()).stream().anyMatch(PendingAction::committed)
                 ? Optional.empty()
                 : Optional.of(acknowledgement);

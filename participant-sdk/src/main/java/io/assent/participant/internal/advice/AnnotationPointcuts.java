@@ -98,7 +98,10 @@ public final class AnnotationPointcuts {
         return DISTRIBUTED.getMethodMatcher().matches(method, type);
     }
 
-    /** Returns whether the method is {@link Async} and returns a future, which then only wraps its result. */
+    /**
+     * Returns whether the method is {@link Async} and returns a future. Such a method does its work before it returns,
+     * and the future only wraps the result.
+     */
     public static boolean isAsyncWithFuture(Class<?> type, Method method) {
         return (method.getReturnType() == Future.class || method.getReturnType() == CompletableFuture.class)
                 && first(Async.class, Stream.of(method, type)).isPresent();

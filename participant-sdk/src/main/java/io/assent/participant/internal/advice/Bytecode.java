@@ -17,8 +17,8 @@ public final class Bytecode {
     private Bytecode() {}
 
     /**
-     * Visits the instructions of a class's methods. A class whose file is missing or unreadable is skipped, as a
-     * generated class is.
+     * Visits the instructions of a class's methods. Does nothing if the class file is unreadable or missing, as it is
+     * for a generated class.
      *
      * @param type the JVM's internal name of the class, such as {@code com/example/Orders}
      * @param methods returns the visitor for a method, or null to skip it. It receives the method's access flags, and

@@ -138,8 +138,9 @@ public final class SpringTransactions {
     }
 
     /**
-     * Returns the qualified name of the running {@code @DistributedTransactional} method, for which {@link
-     * RollbackOnlyBridge} supplies Spring's current status. Returns empty while a transactional method runs inside it.
+     * Returns the qualified name of the running {@code @DistributedTransactional} method, or empty if there is none.
+     * The name comes from Spring's current {@code TransactionStatus}, which {@link RollbackOnlyBridge} supplies for
+     * such a method. The result is therefore also empty while a transactional method runs inside that method.
      */
     public static Optional<String> initiatingMethod() {
         try {
@@ -152,9 +153,11 @@ public final class SpringTransactions {
     }
 
     /**
-     * Returns the test for the exceptions that roll the method's transaction back. If a rule of the SDK's annotation
-     * matches an exception, the closest among these rules and Spring's wins. Otherwise Spring's attribute decides
-     * alone, because it need not consist of rules.
+     * Returns a predicate for the exceptions that roll the method's transaction back.
+     *
+     * <p>If a rule of the SDK's annotation matches an exception, the SDK's and Spring's rules are combined, and the
+     * rule for the closest superclass of the exception wins. Otherwise Spring's {@link TransactionAttribute} decides
+     * alone, because it may have logic of its own that the combined rules would miss.
      */
     public Predicate<Throwable> rollbackOn(
             MethodInvocation invocation,

@@ -16,13 +16,13 @@ import org.springframework.core.Ordered;
 import org.springframework.transaction.config.TransactionManagementConfigUtils;
 
 /**
- * An advisor that runs immediately before the one for {@code @Transactional}, at whatever order the application has
- * given that. Retries, circuit breakers and caches therefore surround a distributed transaction as they surround a
- * local one.
+ * An advisor that runs immediately before Spring's advisor for {@code @Transactional}, whichever order the application
+ * has configured for Spring's advisor. Retries, circuit breakers and caches therefore surround a distributed
+ * transaction as they surround a local one.
  *
- * <p>No order value lies directly before Spring's default, so this takes two measures. The advisor has the same order
- * as Spring's, and {@link #placeDefinitions} breaks the tie: advisors of equal order run in the order of their
- * definitions.
+ * <p>An order value alone cannot express that position. Spring's default is {@code LOWEST_PRECEDENCE}, and any smaller
+ * value would also precede the other advisors with that default. This advisor therefore has the same order as Spring's,
+ * and {@link #placeDefinitions} breaks the tie: advisors of equal order run in the order of their bean definitions.
  */
 public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
 

@@ -67,8 +67,8 @@ final class CacheAnnotationCheck {
     }
 
     /**
-     * Requires {@code sync = true}. Without it, Spring stores the result with a put, which a {@link VersionedCache}
-     * treats as an eviction.
+     * Requires {@code sync = true}, and rejects the options that Spring cannot combine with it. Without {@code sync},
+     * Spring stores the result with a put, which a {@link VersionedCache} treats as an eviction.
      */
     private static void checkRead(String cache, CacheableOperation read, int operationsOfMethod, String where) {
         if (StringUtils.hasText(read.getUnless())) {
@@ -91,7 +91,8 @@ final class CacheAnnotationCheck {
 
     /** Requires that an eviction or a put reaches the cache inside the transaction, where it can be recorded. */
     private static void checkInvalidation(String cache, CacheOperation operation, Method method, Class<?> type) {
-        // The CheckedCacheResolver records late evictions, but Spring bypasses it if the annotation names a manager.
+        // An asynchronous method evicts on a thread without the transaction. The CheckedCacheResolver records such an
+        // eviction in advance, but Spring bypasses that resolver if the annotation names a cache manager.
         boolean bypassesResolver = StringUtils.hasText(operation.getCacheManager());
         if (bypassesResolver && CheckedCacheResolver.evictsLater(operation, method)) {
             throw CacheErrors.unusable(

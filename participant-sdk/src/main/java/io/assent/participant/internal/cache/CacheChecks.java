@@ -12,7 +12,8 @@ import org.springframework.cache.interceptor.CacheResolver;
 
 /**
  * Checks the caches in {@code assent.cache.names} at startup. Each must exist, its settings must pass the
- * {@link CacheSettingsCheck}, and the methods that use it must pass the {@link CacheAnnotationCheck}.
+ * {@link CacheSettingsCheck}, and the methods that use it must pass the {@link CacheAnnotationCheck}. This class also
+ * installs a {@link CheckedCacheResolver} in Spring's cache interceptors, for caches that are resolved at run time.
  */
 public final class CacheChecks implements SmartInitializingSingleton {
 
@@ -62,6 +63,7 @@ public final class CacheChecks implements SmartInitializingSingleton {
             }
             return cache != null;
         } catch (RuntimeException e) {
+            // CachePostProcessor wraps the exception with which it rejects the settings of a cache.
             if (e.getCause() instanceof StartupRefusedException rejectedSettings) {
                 throw rejectedSettings;
             }
@@ -74,8 +76,9 @@ public final class CacheChecks implements SmartInitializingSingleton {
     }
 
     /**
-     * Wraps the resolver of Spring's cache interceptor. The {@link CachePostProcessor} reaches only resolvers that are
-     * beans, which the default one is not, and that of a {@code CachingConfigurer} need not be.
+     * Wraps the resolver of Spring's cache interceptor in a {@link CheckedCacheResolver}. The
+     * {@link CachePostProcessor} reaches only resolvers that are beans. The default resolver is not a bean, and the
+     * resolver of a {@code CachingConfigurer} may not be one either.
      */
     private void installCheckedResolver(CacheAspectSupport interceptor) {
         interceptor.afterSingletonsInstantiated(); // Creates the default resolver, unless that has happened.

@@ -14,8 +14,11 @@ import org.springframework.cache.CacheManager;
 import org.springframework.dao.DataAccessException;
 
 /**
- * The action handler that invalidates an entry of a {@link VersionedCache} once its distributed transaction has ended.
- * As an action, the eviction is stored in the database, so it survives a crash and is retried while the cache is
+ * The action handler that invalidates an entry of a {@link VersionedCache} once the distributed transaction that
+ * evicted it has ended. It does so by removing the entry's version from {@link Versions}, which makes the value
+ * unreachable.
+ *
+ * <p>An action is stored in the database, so the invalidation survives a crash and is retried while the cache is
  * unavailable. It runs on a background thread, possibly in another instance or release of the service.
  */
 public record CacheInvalidation(ListableBeanFactory beans)
@@ -39,7 +42,7 @@ public record CacheInvalidation(ListableBeanFactory beans)
 
     /**
      * Checks, before an action is recorded, that it will reach the caller's entries. If the cache depends on a tenant
-     * that the background thread lacks, the action would invalidate other entries and leave the caller's stale.
+     * that the background thread lacks, the action would invalidate other entries, and the caller's would stay stale.
      *
      * @param versions the versions as the calling thread sees them
      */
@@ -60,7 +63,10 @@ public record CacheInvalidation(ListableBeanFactory beans)
         }
     }
 
-    /** Looks the cache up as confirm would, on a thread with only the captured values, and tests its versions. */
+    /**
+     * Looks the cache up as {@link #confirm} would, on another thread that has only the values of the application's
+     * {@code ActionContext} beans, and applies the test to the versions that it finds.
+     */
     private boolean testOnBackgroundThread(Entry entry, Predicate<Versions> test) {
         AtomicBoolean passed = new AtomicBoolean();
         new CallerContext(beans).rehearse(() -> {
@@ -114,12 +120,15 @@ public record CacheInvalidation(ListableBeanFactory beans)
         if (versioned != null) {
             removeVersion(versioned.versions(), entry);
         } else if (cache != null) {
-            cache.invalidate(); // This release no longer has the cache in assent.cache.names, but others may.
+            // This release no longer has the cache in assent.cache.names, so the whole cache is cleared. Other releases
+            // may still list it.
+            cache.invalidate();
         }
     }
 
     private static void removeVersion(Versions versions, Entry entry) {
-        // A decorator may hide an outage, in which the removal would be lost. A failed check makes the action retry.
+        // A decorator may hide an outage, during which the removal would be lost. The cache is therefore checked before
+        // and after the removal, and a failed check makes the action retry.
         versions.requireAvailable();
         versions.remove(entry.key());
         // The release that recorded the action may keep its versions under another prefix.

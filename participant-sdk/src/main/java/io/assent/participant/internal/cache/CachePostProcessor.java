@@ -27,8 +27,8 @@ import org.springframework.util.function.SingletonSupplier;
  * Puts the SDK between the application and the caches in {@code assent.cache.names}, by proxying two kinds of beans:
  *
  * <ul>
- *   <li>A {@link CacheManager} returns a {@link VersionedCache} for those names. That combines two of the manager's own
- *       caches: {@code <name>} for the values, and {@code <name>-versions} for their versions.
+ *   <li>A {@link CacheManager} returns a {@link VersionedCache} for those names. Each one combines two of the
+ *       manager's own caches: {@code <name>} for the values, and {@code <name>-versions} for their versions.
  *   <li>A {@link CacheResolver} is checked by a {@link CheckedCacheResolver}.
  * </ul>
  */
@@ -36,7 +36,10 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
     private static final String VERSIONS_SUFFIX = "-versions";
 
-    /** A manager may have separate caches for each tenant. Beyond this number, they are assembled again when used. */
+    /**
+     * Limits {@link #assembled}, because a manager may have separate caches for each tenant. A versioned cache that has
+     * been dropped is assembled again on its next use.
+     */
     private static final int MAX_RETAINED_CACHES = 4_096;
 
     /**
@@ -56,7 +59,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
     private final boolean sdkActive;
     private final Set<String> names;
-    private final CallerContext context;
+    private final CallerContext callerContext;
     private final Supplier<ActionRunner> actions;
     private final Supplier<CacheInvalidation> handler;
 
@@ -68,7 +71,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
      */
     public CachePostProcessor(Set<String> names, ListableBeanFactory beans, boolean sdkActive) {
         this.sdkActive = sdkActive;
-        this.context = new CallerContext(beans);
+        this.callerContext = new CallerContext(beans);
         this.names = Set.copyOf(names);
         this.actions = SingletonSupplier.of(() -> beans.getBean(ActionRunner.class));
         this.handler = SingletonSupplier.of(() -> beans.getBean(CacheInvalidation.class));
@@ -101,8 +104,9 @@ public final class CachePostProcessor implements BeanPostProcessor {
     }
 
     /**
-     * Clears through each {@link VersionedCache}, which waits for the outcome of a transaction. The manager's own reset
-     * bypasses it, so a value that is cached between that reset and the commit would stay.
+     * Clears each {@link VersionedCache} when the application resets the manager. In a distributed transaction, that
+     * takes effect after the outcome. The manager's own reset takes effect at once, so a value that is cached between
+     * that reset and the commit would otherwise stay.
      */
     private void clearVersionedCaches(CacheManager manager, String managerName) {
         for (String name : names) {
@@ -140,7 +144,8 @@ public final class CachePostProcessor implements BeanPostProcessor {
         try {
             return assembled.get(new Parts(managerName, name, values, manager.getCache(name + VERSIONS_SUFFIX)));
         } catch (StartupRefusedException e) {
-            // Only a failed startup prints the remedy, but a tenant's cache is first used later.
+            // Spring Boot prints the exception's remedy only if the startup fails. A tenant's cache can be first used
+            // later, so the remedy is added to the message.
             throw new IllegalStateException(e.getMessage() + " " + e.action(), e);
         }
     }
@@ -153,7 +158,8 @@ public final class CachePostProcessor implements BeanPostProcessor {
                     "its cache manager has no cache \"" + parts.name() + VERSIONS_SUFFIX + "\"",
                     "Add that name to spring.cache.cache-names, or to the caches of \"" + parts.manager() + "\".");
         }
-        // The checks call getNativeCache. In a transaction, that fails for a decorator of another VersionedCache.
+        // The checks call getNativeCache. If a cache decorates another VersionedCache, that call fails in a distributed
+        // transaction, so the transaction is suspended.
         TransactionContext.Scope suspended = TransactionContext.suspend();
         try (suspended) {
             VersionedCache cache = new VersionedCache(
@@ -176,7 +182,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
         @Override
         public boolean isInDistributedTransaction() {
-            // A test that disables the SDK has another runner, and only local transactions.
+            // If a test disables the SDK, the runner is not a JournaledActions, and all transactions are local.
             return TransactionContext.current() != null
                     && actions.get() instanceof JournaledActions journaled
                     && journaled.isInDistributedTransaction();
@@ -184,7 +190,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
         @Override
         public Executor captureTenant() {
-            return context.carry();
+            return callerContext.carry();
         }
 
         @Override

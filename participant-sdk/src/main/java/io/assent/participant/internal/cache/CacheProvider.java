@@ -9,8 +9,12 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Adapts a {@link VersionedCache} to the library behind one of Spring's caches. Redis and Caffeine have their own
- * providers. Any other cache gets the defaults, which assume nothing beyond Spring's interface.
+ * Adapts a {@link VersionedCache} to the library behind one of Spring's caches. A versioned cache consists of two such
+ * caches, each with its own provider: one holds a random <em>version</em> for each key, and the other holds the value
+ * under the key and that version.
+ *
+ * <p>Redis and Caffeine have their own implementations. Any other cache gets the defaults, which assume nothing beyond
+ * Spring's interface.
  */
 interface CacheProvider {
 
@@ -44,10 +48,11 @@ interface CacheProvider {
     }
 
     /**
-     * Returns a value that is equal for two caches if they use the same entries, as seen by the calling thread.
+     * Identifies where the calling thread's entries are stored. Two caches with equal locations use the same entries.
      *
-     * <p>It is empty if the library is unknown, or if a decorator or subclass of the application is involved. Such code
-     * may store entries elsewhere or evict them asynchronously, so {@link Versions} then verifies each effect.
+     * <p>The location is empty if the library is not Redis, or if the application has decorated or subclassed the
+     * cache. Such code may store entries elsewhere or evict them asynchronously, so {@link Versions} then verifies each
+     * effect.
      */
     default Optional<Object> location() {
         return Optional.empty();
@@ -59,8 +64,8 @@ interface CacheProvider {
     }
 
     /**
-     * Returns a view of the same server with another key prefix, such as that of another release. Returns empty if that
-     * is this cache's own prefix, or the library has no prefixes.
+     * Returns a view of the same server with another key prefix, such as that of another release. Returns empty if this
+     * cache already has the given prefix, or the library has no prefixes.
      */
     default Optional<Cache> withPrefix(String prefix) {
         return Optional.empty();

@@ -21,15 +21,15 @@ final class CacheSettingsCheck {
     /**
      * Fails if the settings are unusable.
      *
-     * @param sdkActive false in a test that disables the SDK, where only a loader is rejected
+     * @param sdkActive false in a test that disables the SDK, where only a Caffeine {@code CacheLoader} is rejected
      */
-    static void check(VersionedCache listed, boolean sdkActive) {
-        Versions versions = listed.versions();
+    static void check(VersionedCache versioned, boolean sdkActive) {
+        Versions versions = versioned.versions();
         if (sdkActive) {
-            requireSameStore(listed);
+            checkVersionStore(versioned);
             versions.provider().checkForVersions(versions.cache());
         }
-        for (Cache cache : List.of(listed.values(), versions.cache())) {
+        for (Cache cache : List.of(versioned.values(), versions.cache())) {
             if (HAS_CAFFEINE && Caffeine.hasLoader(cache)) {
                 throw CacheErrors.unusable(
                         cache.getName(),
@@ -46,7 +46,11 @@ final class CacheSettingsCheck {
         }
     }
 
-    private static void requireSameStore(VersionedCache cache) {
+    /**
+     * Rejects a cache whose values are shared between instances while its versions are not, or whose values are stored
+     * while its versions go to a {@link NoOpCache}. Any other pair of stores is accepted.
+     */
+    private static void checkVersionStore(VersionedCache cache) {
         Versions versions = cache.versions();
         boolean onlyValuesAreShared = CacheProvider.of(cache.values()).isShared()
                 && !versions.provider().isShared();

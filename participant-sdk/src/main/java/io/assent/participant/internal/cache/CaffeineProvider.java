@@ -8,13 +8,17 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Adapts a {@link VersionedCache} to a Caffeine cache that the application has not decorated.
  *
- * <p>A value is normally stored under its key and that key's version. But a cache with an {@code Expiry} passes each
- * key to the application's code, which expects its own. Such a cache keeps the plain keys, and this class removes a
- * key's entry whenever the key is read with a new version.
+ * <p>A value is normally stored under a {@link ValueKey}, which combines the application's key with that key's version.
+ * But Caffeine passes each key to the application's {@code Expiry}, which expects a plain key. A cache with an
+ * {@code Expiry} therefore keeps the plain keys, and this class removes a key's entry whenever the key is read with a
+ * new version.
  */
 final class CaffeineProvider implements CacheProvider {
 
-    /** How many keys without an entry are remembered in any case, so that a small cache is not pruned all the time. */
+    /**
+     * How many keys without a cache entry {@link #LAST_READ} may always keep for one cache, so that the keys of a small
+     * cache are not pruned all the time.
+     */
     private static final int MAX_SPARE_KEYS = 1_000;
 
     /** For each cache with an {@code Expiry}, the version under which each key was last read. */
@@ -37,8 +41,9 @@ final class CaffeineProvider implements CacheProvider {
     }
 
     /**
-     * Uses the hash code for all but strings and numbers. Caffeine compares keys with {@code equals}, and equal keys
-     * can print differently, as two sets do. An eviction with one would then miss the version of the other.
+     * Returns the text under which the key's version is stored. It is the hash code unless the key is a string or a
+     * number, because equal keys can print differently, as two sets can. Caffeine treats such keys as one, but an
+     * eviction with one text would miss the version that is stored under the other.
      */
     @Override
     public String textOf(Object key) {
@@ -56,7 +61,10 @@ final class CaffeineProvider implements CacheProvider {
         return key;
     }
 
-    /** Caffeine's removal includes a load in progress, so any later entry was loaded after this version was created. */
+    /**
+     * Removes the key's entry unless the key was last read with this version. Caffeine also removes a value that is
+     * still being loaded, so any later entry was loaded after this version was created.
+     */
     private void removeEntryOfOtherVersion(String version, Object key) {
         Map<Object, String> lastRead = LAST_READ.get(caffeine, unused -> new ConcurrentHashMap<>());
         if (!version.equals(lastRead.get(key))) {

@@ -23,12 +23,15 @@ import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
 
 /**
- * Wraps a {@link CacheResolver}, which Spring asks for the caches of each call of a method with a cache annotation. It
- * serves either as a resolver itself, or as the advice of a resolver bean's proxy.
+ * Wraps a {@link CacheResolver}, which Spring asks for the caches whenever a method with a cache annotation is called.
+ * An instance serves either as a resolver itself, or as the advice of a resolver bean's proxy.
  *
- * <p>It rejects a resolver that replaces a <em>listed</em> cache, one in {@code assent.cache.names}, with a cache that
- * the SDK does not invalidate. It also records the evictions of asynchronous methods, because only the resolver sees
- * their calls on the transaction's thread.
+ * <p>A cache is <em>listed</em> if {@code assent.cache.names} contains its name. It is <em>protected</em> if it cannot
+ * keep stale values, because the SDK invalidates it or because it stores nothing. This class fails a call for which the
+ * wrapped resolver replaces a listed cache with an unprotected one.
+ *
+ * <p>It also records the evictions of asynchronous methods, because only a resolver sees their calls on the
+ * transaction's thread.
  *
  * @param names the names of the listed caches
  */
@@ -55,8 +58,9 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
         Collection<? extends Cache> caches = resolver.resolveCaches(invocation);
         requireNoReplacement(invocation, caches);
         if (TransactionContext.current() != null && evictsLater(invocation.getOperation(), invocation.getMethod())) {
-            // The thread that completes the result has no transaction, so the eviction is recorded now. The key is not
-            // known yet, so it covers all entries.
+            // Spring evicts on the thread that completes the result, which has no transaction. The key is not known
+            // yet, so the whole cache is cleared now. In a distributed transaction, clear() only records an
+            // invalidation, which takes effect after the outcome.
             caches.stream().filter(CheckedCacheResolver::isProtected).forEach(Cache::clear);
         }
         return caches;
@@ -81,8 +85,9 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
             return;
         }
         boolean replacedUnderSameName = unprotected.stream().anyMatch(names::contains);
-        int accepted = caches.size() - unprotected.size();
-        boolean replacedUnderOtherName = accepted < listedInAnnotation;
+        // If the annotation names a listed cache, the filters above have found every unprotected cache.
+        int protectedCount = caches.size() - unprotected.size();
+        boolean replacedUnderOtherName = protectedCount < listedInAnnotation;
         if (replacedUnderSameName || replacedUnderOtherName) {
             throw new IllegalStateException(
                     "The method " + invocation.getMethod().getName()

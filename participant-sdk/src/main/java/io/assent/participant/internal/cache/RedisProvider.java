@@ -23,21 +23,25 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  * present.
  *
  * <p>The application may have decorated the cache, and a decorator may store entries elsewhere or hide errors. This
- * class therefore has only the part that holds for any Redis cache, which is mainly the format of its keys. A cache
+ * class therefore relies only on what decorated and plain caches have in common, mainly the format of the keys. A cache
  * without a decorator gets the subclass {@link UndecoratedRedisProvider}, which also checks the cache's settings and
  * works with its entries directly.
  */
 sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProvider {
 
     /**
-     * The one text for all keys that need the cache's key converter, if a decorator hides that converter. Any two of
-     * them may denote the same entry, so they share a version, and an eviction of one invalidates all.
+     * The text that {@link #convert} returns if a key needs the cache's key converter, but a decorator hides that
+     * converter. Any two such keys may denote the same entry. A version is stored under this text, so they all share
+     * it, and evicting one key invalidates all of them.
      */
     private static final String ANY_KEY = "assent-any-key";
 
     private final RedisCacheWriter writer;
 
-    /** The cache itself or the one behind its decorators, which has the key format. Null if it cannot be found. */
+    /**
+     * The cache that defines the key format: the cache itself, or the one behind its decorators. Null if the decorators
+     * hide it.
+     */
     private final @Nullable RedisCache underlying;
 
     RedisProvider(RedisCacheWriter writer, @Nullable RedisCache underlying) {
@@ -108,7 +112,10 @@ sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProv
         }
     }
 
-    /** A key of a standard type is identified by its {@code toString}, and needs no further text. */
+    /**
+     * Returns empty for a string, a number or a UUID, because {@link VersionedCache} also identifies each key by its
+     * {@code toString}, which suffices for these types. Returns {@link #ANY_KEY} for any other key.
+     */
     private static Optional<String> convertWithHiddenConverter(Object key) {
         boolean hasStandardText = key instanceof String || key instanceof Number || key instanceof UUID;
         return hasStandardText ? Optional.empty() : Optional.of(ANY_KEY);
@@ -134,14 +141,16 @@ sealed class RedisProvider implements CacheProvider permits UndecoratedRedisProv
     }
 
     /**
-     * The application's code could report an outage as a miss. Such code is ruled out only if the cache has a
-     * {@linkplain UndecoratedRedisProvider#location location}, because it then consists of Spring's own classes.
+     * Returns true unless the cache is known to consist only of Spring's own classes, because the application's code
+     * could report an outage as a miss. Only such a cache has a {@linkplain UndecoratedRedisProvider#location
+     * location}.
      */
     @Override
     public boolean mayHideOutage() {
         return location().isEmpty();
     }
 
+    /** Fails the startup if Lettuce reads from replicas, which could return a version after its invalidation. */
     @Override
     public void checkForVersions(Cache cache) {
         if (connectionFactory().orElse(null) instanceof LettuceConnectionFactory lettuce

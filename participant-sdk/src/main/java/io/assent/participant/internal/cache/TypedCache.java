@@ -20,12 +20,13 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Makes a {@link VersionedCache} an instance of the Spring class whose place it takes, such as {@code RedisCache}.
- * Application code that evicts only after an {@code instanceof} test would otherwise skip its eviction.
+ * Presents a {@link VersionedCache} as an instance of the same Spring class, such as {@code RedisCache}, as the
+ * <i>original</i> cache that it replaces. Application code that evicts only after an {@code instanceof} test would
+ * otherwise skip its eviction.
  *
- * <p>The application receives a generated subclass, whose calls come to {@link #intercept}. It is built with the
- * original's constructor arguments. An AOP proxy would not do, because its fields are empty, and these classes have
- * final methods that read them.
+ * <p>The application receives an instance of a generated subclass, which passes its calls to {@link #intercept}. That
+ * instance is constructed with the original's constructor arguments. An AOP proxy would not work, because a proxy's
+ * fields are not initialized, and Spring's cache classes have final methods that read those fields.
  */
 record TypedCache(VersionedCache versioned) implements MethodInterceptor {
 
@@ -38,6 +39,7 @@ record TypedCache(VersionedCache versioned) implements MethodInterceptor {
 
     /** Returns the cache that the application receives. */
     static Cache of(VersionedCache versioned) {
+        // The versioned cache stores its values in the original cache.
         return new TypedCache(versioned).imitate(versioned.values());
     }
 
@@ -49,7 +51,10 @@ record TypedCache(VersionedCache versioned) implements MethodInterceptor {
         return cache instanceof VersionedCache plain ? plain : null;
     }
 
-    /** Returns a subclass of the original's Spring class, or the versioned cache itself for any other class. */
+    /**
+     * Returns an instance of a generated subclass of the original's Spring class, or the versioned cache itself if the
+     * original has no supported Spring class.
+     */
     private Cache imitate(Cache original) {
         if (HAS_CONTEXT_SUPPORT && original instanceof TransactionAwareCacheDecorator decorator) {
             return subclass(
@@ -88,7 +93,8 @@ record TypedCache(VersionedCache versioned) implements MethodInterceptor {
     public @Nullable Object intercept(Object cache, Method method, Object[] arguments, MethodProxy inherited)
             throws Throwable {
         if (method.getName().equals("clear")) {
-            // RedisCache.clear(pattern) also clears everything, because its pattern need not match the versions' keys.
+            // This includes RedisCache.clear(pattern), which thus clears everything. The application's pattern need not
+            // match the keys under which the versions are stored.
             versioned.clear();
             return null;
         }

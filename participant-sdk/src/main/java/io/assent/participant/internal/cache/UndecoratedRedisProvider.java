@@ -22,10 +22,12 @@ import org.springframework.data.redis.serializer.RedisSerializationContext.Seria
 import org.springframework.data.redis.util.ByteUtils;
 
 /**
- * The provider for a {@link RedisCache} that the application has not decorated, so that its settings can be checked.
+ * The provider for a {@link RedisCache} that the application has not decorated. Unlike its superclass, it can therefore
+ * rely on the cache's settings, and checks them.
  *
- * <p>This class also replaces two operations of the cache, {@link #load} and {@link #clear}, where Spring's do not
- * suffice. It does not do so for an application's subclass of {@code RedisCache}, whose code it would bypass.
+ * <p>This class also has its own implementations of {@link #load} and {@link #clear}, for the cases in which Spring's
+ * do not suffice. It does not use them for an application's subclass of {@code RedisCache}, whose code they would
+ * bypass.
  */
 final class UndecoratedRedisProvider extends RedisProvider {
 
@@ -34,7 +36,9 @@ final class UndecoratedRedisProvider extends RedisProvider {
     /** The characters that have a special meaning in a Redis key pattern. */
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\]\\\\]");
 
-    /** The cache that the methods receive, without any {@code TransactionAwareCacheDecorator} around it. */
+    /**
+     * The same cache as the methods' parameter {@code cache}, but without any {@code TransactionAwareCacheDecorator}.
+     */
     private final RedisCache redis;
 
     UndecoratedRedisProvider(RedisCacheWriter writer, RedisCache redis) {
@@ -53,8 +57,9 @@ final class UndecoratedRedisProvider extends RedisProvider {
     }
 
     /**
-     * Loads a value so that the application's function for the time to live receives the application's key and the
-     * value. {@code get(key, loader)} would pass it the versioned key and no value, so this uses a get and a put.
+     * Loads a value with a separate get and put, so that the application's function for the time to live receives the
+     * application's key and the value. Spring's {@code get(key, loader)} would pass that function no value, and the
+     * {@code valueKey}, which includes the version.
      */
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     private <T> @Nullable T loadWithTtlFunction(Object valueKey, Callable<T> loader) {
@@ -101,8 +106,9 @@ final class UndecoratedRedisProvider extends RedisProvider {
     }
 
     /**
-     * Clears the cache in Spring's way, which by default uses the KEYS command. Uses SCAN instead if that fails,
-     * because many servers deny KEYS, or if Spring's pattern would match the wrong keys.
+     * Clears the cache through Spring, which by default uses the KEYS command. Where possible, this method uses SCAN
+     * instead in two cases: if Spring's pattern would match the wrong keys, or if Spring's attempt fails, as it does on
+     * the many servers that deny KEYS.
      */
     @Override
     public void clear(Cache cache) {
@@ -133,8 +139,9 @@ final class UndecoratedRedisProvider extends RedisProvider {
     }
 
     /**
-     * Returns whether the serialized pattern {@code <prefix>*} can match a serialized key: the two must be equal up to
-     * the asterisk. They are not if the serializer writes the length first, as Java serialization does.
+     * Returns whether the serialized pattern {@code <prefix>*} can match a serialized key. That requires the pattern
+     * and the key to have the same bytes before the asterisk. Their bytes differ earlier if the serializer writes the
+     * length first, as Java serialization does.
      */
     @Override
     public boolean canClear() {

@@ -20,8 +20,9 @@ import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cache.interceptor.CacheableOperation;
 
 /**
- * Warns once for each cache that a transaction changes with {@code @CacheEvict} or {@code @CachePut}, but that
- * {@code assent.cache.names} does not list. It advises the methods, so that the application's caches stay unwrapped.
+ * Warns once for each cache that a distributed transaction changes with {@code @CacheEvict} or {@code @CachePut}, but
+ * that {@code assent.cache.names} does not list. This class intercepts the annotated methods instead of the caches, so
+ * that the unlisted caches need no wrapper.
  */
 public final class UnlistedCacheWarning extends StaticMethodMatcherPointcut implements MethodInterceptor {
 
@@ -46,7 +47,10 @@ public final class UnlistedCacheWarning extends StaticMethodMatcherPointcut impl
         setClassFilter(operations::isCandidateClass);
     }
 
-    /** Skips a {@code @DistributedTransactional} method, because Spring changes its caches only after the commit. */
+    /**
+     * Skips a {@code @DistributedTransactional} method, because Spring applies the cache annotations of such a method
+     * only after the commit.
+     */
     @Override
     public boolean matches(Method method, Class<?> type) {
         return unlistedCaches(method, type).findAny().isPresent() && !AnnotationPointcuts.isDistributed(method, type);

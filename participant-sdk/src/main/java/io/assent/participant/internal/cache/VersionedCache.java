@@ -26,10 +26,10 @@ import org.springframework.util.ClassUtils;
  *
  * <p>A second cache, {@link Versions}, holds a random version for each key. A reader obtains the version before it
  * loads a value, and stores the value under the key and that version. An invalidation removes the version, so a value
- * that was loaded before it is unreachable, however late it is stored. A put only invalidates, because it could
- * overwrite a newer value.
+ * that was loaded earlier is unreachable, however late it is stored. {@link #put} only invalidates, because storing its
+ * value could overwrite a newer one.
  *
- * <p>The caller's transaction decides what it may do:
+ * <p>What a caller may do depends on its transaction:
  *
  * <ul>
  *   <li>Without a transaction, it reads and fills the cache, and invalidates at once.
@@ -49,17 +49,20 @@ final class VersionedCache implements Cache {
     };
 
     /**
-     * Set while this thread runs a loader, to the results of the cached methods that the loader has called.
+     * The results of the cached methods that this thread's current loader has called, or null outside a loader.
      *
-     * <p>Those nested calls bypass the caches. A transaction's invalidations are applied in any order, so an outer
-     * value that is already invalidated could otherwise be rebuilt from an inner one that is not yet.
+     * <p>Those nested calls bypass the caches, because a transaction's invalidations are applied in any order. The
+     * loader could otherwise rebuild an invalidated value from a cached value whose invalidation is still pending.
      */
     private static final ThreadLocal<@Nullable Map<Object, @Nullable Object>> NESTED_LOADS = new ThreadLocal<>();
 
     /** Connects the cache to the caller's distributed transaction and tenant. */
     interface Invalidations {
 
-        /** Returns whether this thread may have uncommitted changes that the cache must not hide or receive. */
+        /**
+         * Returns whether this thread's changes may belong to a distributed transaction. The thread then bypasses the
+         * cache, which must neither store those uncommitted changes nor return older values in their place.
+         */
         boolean isInDistributedTransaction();
 
         /** Removes the version of a key, or all versions if it is null, after the distributed transaction has ended. */
@@ -131,8 +134,8 @@ final class VersionedCache implements Cache {
     }
 
     /**
-     * Only a thread without a transaction may store values. A transaction may read its own uncommitted changes, or a
-     * snapshot that is older than the version.
+     * Returns whether this thread may store values, which requires that it has no transaction. A value that is loaded
+     * in a transaction could contain uncommitted changes, or come from a snapshot that is older than the key's version.
      */
     private boolean mayFill() {
         return TransactionContext.current() == null && !TransactionSynchronizationManager.isActualTransactionActive();
@@ -168,8 +171,9 @@ final class VersionedCache implements Cache {
                 }
             });
         } catch (IllegalArgumentException | ValueRetrievalException e) {
-            // A cache that stores no nulls throws. The application cannot avoid that with unless, which Spring does not
-            // support with sync = true, so it receives the null uncached.
+            // A cache that does not allow null values throws when the loader returns null. The application cannot
+            // prevent that with @Cacheable(unless = ...), which Spring does not support with sync = true. The null is
+            // therefore returned without being cached.
             if (loadedNull.get()) {
                 return null;
             }
@@ -178,8 +182,8 @@ final class VersionedCache implements Cache {
     }
 
     /**
-     * Loads a value for another loader. The result is reused only until that loader returns, and only while the key
-     * keeps its version, so an invalidation in between causes another load.
+     * Loads a value for a cached method that an outer loader has called. The result is reused only until the outer
+     * loader returns, and only while the key keeps its version, so an invalidation in between causes another load.
      */
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     private <T> @Nullable T getNested(Object key, Callable<T> loader, Map<Object, @Nullable Object> results) {
@@ -300,11 +304,12 @@ final class VersionedCache implements Cache {
     }
 
     /**
-     * Returns the one or two texts under which a key's versions are stored. Its value is reachable only while all of
-     * those versions exist. Keys that share a text merely invalidate each other.
+     * Returns the one or two texts under which a key's versions are stored. The key's value is reachable only while all
+     * of those versions exist. Keys that share a text merely invalidate each other.
      *
-     * <p>There are two if the cache has a key converter whose text differs from {@code toString}. The converter's text
-     * decides which keys denote the same entry, but instances with an earlier SDK evict only by the other.
+     * <p>There are two texts if the cache has a key converter whose text differs from the {@code toString} text. The
+     * converter's text decides which keys denote the same entry. The {@code toString} text is needed too, because
+     * instances with an earlier SDK evict only by that text.
      */
     private List<String> textsOf(Object key) {
         Stream<String> printed = HAS_USABLE_TO_STRING.get(key.getClass())

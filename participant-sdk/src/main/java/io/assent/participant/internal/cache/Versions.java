@@ -11,18 +11,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /**
- * The cache {@code <name>-versions} of a {@link VersionedCache}. It maps the text of each key to a random version.
+ * The cache {@code <name>-versions} of a {@link VersionedCache}. It maps each of the application's keys,
+ * {@linkplain CacheProvider#textOf converted to text}, to a random version.
  *
- * <p>If the provider does not know the cache's {@linkplain CacheProvider#location location}, the application's code may
- * delay or drop operations. This class then verifies them, where necessary with a <em>probe</em>: a temporary entry
- * under a random key.
+ * <p>The provider knows the cache's {@linkplain CacheProvider#location location} only for a Redis cache that consists
+ * of Spring's own classes. Any other cache may contain application code that delays or drops operations. This class
+ * then verifies them, where necessary with a <em>probe</em>: a temporary entry under a random key.
  */
 record Versions(Cache cache, CacheProvider provider) {
 
     private static final Duration EVICTION_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
-    /** A probe can be evicted or cleared before it is read. */
+    /** How many probes a check tries, because a working cache can also evict or clear a probe before it is read. */
     private static final int PROBE_ATTEMPTS = 5;
 
     Versions(Cache cache) {
@@ -47,8 +48,9 @@ record Versions(Cache cache, CacheProvider provider) {
     }
 
     /**
-     * Removes one version, or all if the text is null, and returns only when that has taken effect. A decorator that
-     * inherits Spring's default methods may evict asynchronously and discard errors, so its result is verified.
+     * Removes the version of one key, or all versions if {@code text} is null, and returns only when the removal has
+     * taken effect. If the cache's location is unknown, the removal is verified, because a decorator that inherits
+     * Spring's default methods may evict asynchronously and discard errors.
      */
     void remove(@Nullable String text) {
         if (provider.location().isPresent()) {
@@ -68,7 +70,7 @@ record Versions(Cache cache, CacheProvider provider) {
         }
     }
 
-    /** Spring's interface cannot list the entries, so a probe stands in for them. */
+    /** Clears the cache, and waits until a probe has disappeared. Spring's interface cannot list the real entries. */
     private void clearAndVerify() {
         String probe = newProbe();
         String version = obtain(probe);
@@ -111,7 +113,10 @@ record Versions(Cache cache, CacheProvider provider) {
         return retained;
     }
 
-    /** Another thread, which looks the cache up by its name and may get other entries, such as another tenant's. */
+    /**
+     * Runs a test on another thread. That thread looks the cache up by its name, and may reach different entries than
+     * this one, such as those of another tenant.
+     */
     @FunctionalInterface
     interface OtherThread {
 
@@ -128,7 +133,10 @@ record Versions(Cache cache, CacheProvider provider) {
         return sharesProbesWith(thread);
     }
 
-    /** Stores probes, and returns whether the other thread finds one, or this thread cannot find any either. */
+    /**
+     * Returns whether the other thread finds a probe that this thread has stored. Also returns true if the cache
+     * retains no probe even for this thread.
+     */
     private boolean sharesProbesWith(OtherThread thread) {
         boolean storesEntries = false;
         for (int attempt = 0; attempt < PROBE_ATTEMPTS; attempt++) {

@@ -13,9 +13,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request that this service is serving in a transaction: how the caller has marked it, and which of this service's
- * branches it has used. The transaction's filter records the marks, and the response uses both to decide which branches
- * to enlist with the coordinators. An initiator serves no such request, so its instance never has a mark.
+ * The request that this service is serving in a transaction. An instance records two things, from which the SDK decides
+ * which branches to enlist with the coordinators before it responds:
+ *
+ * <ul>
+ *   <li>whether the transaction's filter has marked the request as a {@linkplain #markQuery query}, as
+ *       {@linkplain #markOptional optional} or as {@linkplain #markRequired required}
+ *   <li>which of this service's branches the request has {@linkplain #used used}
+ * </ul>
+ *
+ * <p>An initiator serves no such request, so its instance has none of these marks.
  *
  * <p>This class is thread-safe.
  */
@@ -41,8 +48,8 @@ public final class IncomingCall {
     /**
      * Creates the record of a new context.
      *
-     * @param firstParticipant supplies the participant that the reason for the abort names if an optional call cannot
-     *     be undone
+     * @param firstParticipant supplies the ID of one of the transaction's participants. If the transaction aborts
+     *     because an optional call cannot be undone, the reason names that participant
      */
     public IncomingCall(RollbackMark rollback, OutgoingCalls outgoing, Supplier<Optional<String>> firstParticipant) {
         this.rollback = rollback;
@@ -50,7 +57,9 @@ public final class IncomingCall {
         this.firstParticipant = firstParticipant;
     }
 
-    /** Records that the request has a safe method, such as GET. Its caller may give it up and still commit. */
+    /**
+     * Records that the request has a safe HTTP method, such as GET. Its caller may abandon the call and still commit.
+     */
     public void markQuery() {
         query = true;
     }
@@ -72,7 +81,7 @@ public final class IncomingCall {
         return Optional.ofNullable(optionalWork);
     }
 
-    /** Returns whether the request is optional and has postponed this abort until its response. */
+    /** Postpones the abort until the response if the request is optional and can do so, and returns whether it has. */
     public boolean deferAbort(AbortReason reason) {
         OptionalWork work = optionalWork;
         return work != null && work.deferAbort(reason);
@@ -131,14 +140,14 @@ public final class IncomingCall {
      *
      * <ul>
      *   <li>This service's branches that had changes when the request last {@linkplain #used used} them.
-     *   <li>Its listed branches without a recorded use, because nothing shows that they are unchanged.
-     *   <li>All branches of other services, unless every call of this request is confirmed as unchanged.
+     *   <li>The branches in {@code own} that have no recorded use, because nothing shows that they are unchanged.
+     *   <li>All branches of other services, unless every outgoing call of this request is confirmed as unchanged.
      * </ul>
      *
      * @param own this service's branches that the response lists
      * @param reported the branches that other services have reported to this request
-     * @param reports how often those branches have been reported in all, which reveals calls that {@link OutgoingCalls}
-     *     has not seen
+     * @param reports the total number of times that responses have named the branches in {@code reported}. It reveals
+     *     calls that {@link OutgoingCalls} has not seen
      */
     public synchronized List<Member> branchesWithChanges(List<Member> own, List<Member> reported, int reports) {
         Map<String, Member> branches = new TreeMap<>(usedWithChanges);

@@ -9,14 +9,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of a received request that its caller has marked as optional. That caller may commit the transaction after
- * an error response, so a failure here need not abort it.
+ * Tracks the work of an incoming request that the caller has marked as an optional call. The caller may commit the
+ * transaction after an error response, so a failure of the request need not abort the transaction.
  *
- * <p>The status of the response must tell the caller the truth about the work:
+ * <p>The caller infers from the status of the response whether the work exists, so the two must agree:
  *
  * <ul>
- *   <li>Before an error response, {@link #beforeError} undoes all work of the request. If it cannot, the transaction
- *       aborts, because it would commit work that the caller believes to have failed.
+ *   <li>Before an error response, {@link #beforeError} undoes all work of the request, unless {@link #keepUnlessFailed}
+ *       applies. If the undo is impossible, the transaction aborts. It would otherwise commit work that the caller
+ *       believes to have failed.
  *   <li>Before any other response, {@link #beforeSuccess} aborts the transaction if some of the work has failed.
  * </ul>
  *
@@ -33,7 +34,7 @@ public final class OptionalWork {
     }
 
     private enum State {
-        /** No response has been prepared yet. */
+        /** The status of the response has not been decided yet. */
         WORKING,
         /** The caller may see a response that implies that the work exists. */
         REPORTED,
@@ -46,7 +47,7 @@ public final class OptionalWork {
     /** Supplies the participant that the reason for an abort names. */
     private final Supplier<Optional<String>> participant;
 
-    /** Latest first. It has one entry for each unit of work and each writing call of the request. */
+    /** One action for each unit of work and each writing call to another service, with the latest first. */
     private final Deque<Runnable> undoActions = new ArrayDeque<>();
 
     private State state = State.WORKING;
@@ -65,7 +66,7 @@ public final class OptionalWork {
      * Registers work that has succeeded.
      *
      * @param undo undoes the work, or aborts the transaction
-     * @return false if the request has already failed, so that the work must be undone at once
+     * @return false if the request's earlier work is already being undone, so that this work must be undone at once
      */
     public synchronized boolean addWork(Runnable undo) {
         if (state == State.UNDOING) {
@@ -77,14 +78,17 @@ public final class OptionalWork {
 
     /** Records a call that has changed data in another service, which no error response can undo. */
     void addWritingCall(String host) {
-        Runnable undo = () -> cannotUndo("it has called " + host);
+        Runnable undo = () -> reportUndoFailure("it has called " + host);
         if (!addWork(undo)) {
             undo.run();
         }
     }
 
-    /** Aborts the transaction, because work of the failed request would otherwise commit. */
-    public void cannotUndo(String cause) {
+    /**
+     * Reports that work of the failed request cannot be undone. This aborts the transaction, which would otherwise
+     * commit that work.
+     */
+    public void reportUndoFailure(String cause) {
         rollback.set(new AbortReason(
                 AbortReason.Code.VOTE_NO,
                 participant.get().orElse(null),
@@ -92,7 +96,8 @@ public final class OptionalWork {
     }
 
     /**
-     * Postpones an abort until the status is known, because an error response needs none.
+     * Postpones an abort until the status of the response is known. With an error response, the work is undone instead,
+     * and the transaction need not abort.
      *
      * @return false if a response already implies that the work exists, so that the transaction must abort now
      */
@@ -103,12 +108,15 @@ public final class OptionalWork {
         return state != State.REPORTED;
     }
 
-    /** Keeps the work despite an error response, unless a part of it has been rolled back. */
-    public synchronized void keep() {
+    /** Makes {@link #beforeError} keep the work, unless a part of it has failed or has been undone. */
+    public synchronized void keepUnlessFailed() {
         keepRequested = true;
     }
 
-    /** Prepares a response that is not an error, or whose status is still unknown. */
+    /**
+     * Called before a response that is not an error, or whose status is still unknown. Aborts the transaction if some
+     * of the work has failed or has been undone.
+     */
     public synchronized void beforeSuccess() {
         if (deferredAbort != null) {
             rollback.set(deferredAbort);
@@ -119,7 +127,10 @@ public final class OptionalWork {
         }
     }
 
-    /** Prepares an error response. The result is meaningless if the transaction is then rollback-only. */
+    /**
+     * Called before an error response, to undo or keep the work. An undo that fails makes the transaction
+     * rollback-only, and the result is then meaningless.
+     */
     public Result beforeError() {
         List<Runnable> actions;
         synchronized (this) {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Is a call still in flight? A commit could miss its work.
- *   <li>May a call have made or read uncommitted changes? Only a response can confirm that it has not, with the
- *       parameter {@code unchanged} of {@code Assent-Branch}.
+ *   <li>May a call have made or read uncommitted changes? This is assumed until the call is <i>confirmed as
+ *       unchanged</i>, by the parameter {@code unchanged} in the {@code Assent-Branch} header of its response.
  *   <li>Which call has failed? That serves only to explain an abort.
  * </ul>
  *
@@ -31,7 +31,7 @@ public final class OutgoingCalls {
     /** The number of sent requests whose response has not confirmed them as unchanged. */
     private int unconfirmedRequests;
 
-    /** How often the confirming responses have reported a branch. */
+    /** The sum of the counts passed to {@link #confirmUnchanged}. */
     private int confirmedReports;
 
     private volatile boolean closed;
@@ -67,7 +67,10 @@ public final class OutgoingCalls {
         inFlight--;
     }
 
-    /** Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. */
+    /**
+     * Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. Does nothing if
+     * calls are repeatable, since the transaction may then commit without a response.
+     */
     public synchronized void abortIfInFlight() {
         if (inFlight > 0 && !repeatable) {
             rollback.set("A call on another thread was still in flight when the method finished. Wait for it"
@@ -76,7 +79,7 @@ public final class OutgoingCalls {
         }
     }
 
-    /** Rejects further calls, because the context has ended. A call in flight aborts the transaction. */
+    /** Rejects further calls, because the context has ended, and applies {@link #abortIfInFlight}. */
     public synchronized void close() {
         if (!closed) {
             closed = true;
@@ -88,7 +91,7 @@ public final class OutgoingCalls {
         return closed;
     }
 
-    /** Records a request. Until its response confirms otherwise, it counts as one that has used changes. */
+    /** Records a request. It counts as having made or read changes until its response confirms otherwise. */
     public synchronized void requestSent() {
         unconfirmedRequests++;
     }
@@ -96,7 +99,7 @@ public final class OutgoingCalls {
     /**
      * Records a response which confirms that its request has neither made nor read changes.
      *
-     * @param reportsInResponse how often the response reports a branch
+     * @param reportsInResponse the sum of the {@code seen} counts in the response's {@code Assent-Branch} header
      */
     public synchronized void confirmUnchanged(int reportsInResponse) {
         unconfirmedRequests--;
@@ -109,10 +112,11 @@ public final class OutgoingCalls {
     }
 
     /**
-     * Returns whether every call is confirmed as unchanged, including those that this class has not seen.
+     * Returns whether every call is confirmed as unchanged. A call can bypass this class, as one of the application's
+     * own HTTP client does. Such a call may have written, so the result is false if its response has reported a branch.
      *
-     * @param totalReports how often any response has reported a branch. A surplus comes from calls that this class has not
-     *     seen, such as those of the application's own HTTP client, which may have written
+     * @param totalReports the sum of the {@code seen} counts of all responses, including those of calls that have
+     *     bypassed this class
      */
     synchronized boolean areAllConfirmedUnchanged(int totalReports) {
         boolean hasUnseenCalls = totalReports != confirmedReports;

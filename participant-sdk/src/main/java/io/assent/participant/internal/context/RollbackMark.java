@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rollback-only mark of a distributed transaction, with its reason.
  *
- * <p>The mark follows Spring's rules. It is <i>deliberate</i> if the method that began the transaction has set it, and
- * that method then returns normally. After a failure, or a mark by an inner method that has <i>joined</i> the
- * transaction, it ends with an exception. This class is thread-safe.
+ * <p>The mark follows Spring's rules. It is <i>deliberate</i> if the initiating method has set it itself, and that
+ * method then returns normally. If the mark comes from a failure, or from an inner method that has <i>joined</i> the
+ * transaction, the initiating method ends with an exception. This class is thread-safe.
  */
 public final class RollbackMark {
 
@@ -34,7 +34,9 @@ public final class RollbackMark {
     }
 
     /**
-     * Marks the transaction at the application's request. The abort is then deliberate even after an earlier failure.
+     * Marks the transaction rollback-only at the application's request. The mark is then deliberate even after an
+     * earlier failure. If the request comes from a joined method, that flag gets its earlier value back when the
+     * method ends (see {@link #join}).
      */
     public synchronized void setDeliberately(String message) {
         deliberate = true;
@@ -42,8 +44,10 @@ public final class RollbackMark {
     }
 
     /**
-     * Notes that this thread runs a method that joins the transaction, until the returned action runs. A mark that it
-     * sets is not deliberate, because the initiating method does not expect it.
+     * Records that this thread enters a method that joins the transaction. A mark that the joined method sets does not
+     * count as deliberate, because the initiating method does not expect it.
+     *
+     * @return the action to run when the joined method ends
      */
     public Runnable join() {
         boolean wasDeliberate = deliberate;

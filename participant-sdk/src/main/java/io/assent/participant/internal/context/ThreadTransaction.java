@@ -13,12 +13,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Suspends the local transaction that Spring has bound to the thread, and knows whether that transaction has ended.
  *
- * <p>Spring keeps a transaction bound while its after-commit and after-rollback callbacks run, and has no way to ask
- * whether it has ended. If such a callback started a saga step or a distributed transaction, that work would join the
- * ended transaction and never commit. These entry points therefore call {@link #suspendIfEnded}.
+ * <p>Spring keeps a transaction bound while its <i>final callbacks</i> run, which are those after the commit or
+ * rollback, and offers no way to ask whether it has ended. If such a callback started a saga step or a distributed
+ * transaction, that work would join the ended transaction and never commit. The code that starts such work therefore
+ * calls {@link #suspendIfEnded}.
  *
- * <p>The SDK's transaction listener supplies the knowledge, through {@link #afterBegin}, {@link #beforeEnd} and {@link
- * #afterEnd}. Each thread has a stack of entries, which is empty except while those callbacks run.
+ * <p>The SDK's transaction listener reports the progress of transactions through {@link #afterBegin}, {@link
+ * #beforeEnd} and {@link #afterEnd}. Each thread has a stack of entries, which is empty except while final callbacks
+ * run.
  */
 public final class ThreadTransaction {
 
@@ -65,8 +67,9 @@ public final class ThreadTransaction {
     }
 
     /**
-     * Notes that the final callbacks of a transaction have run, and pops the stack down to and including its lowest
-     * entry. It can have several: one from {@link #afterBegin}, and one from each callback of its {@link EndMarker}.
+     * Notes that the final callbacks of a transaction have run, and pops the stack down to and including the lowest
+     * entry of that transaction. A transaction can have several entries: one from {@link #afterBegin}, and one from
+     * each callback of its {@link EndMarker}.
      */
     public static void afterEnd(TransactionExecution transaction) {
         for (Entry entry = INNERMOST.get(); entry != null; entry = entry.outer()) {
@@ -125,8 +128,8 @@ public final class ThreadTransaction {
     }
 
     /**
-     * Pushes the entry of an ended transaction. It is the first of the final callbacks, and so precedes even those of
-     * the application that have the highest ordinary precedence.
+     * Pushes the entry of an ended transaction. The marker is {@link PriorityOrdered}, so it runs first among the final
+     * callbacks, even before a callback of the application with {@code HIGHEST_PRECEDENCE}.
      */
     private record EndMarker(TransactionExecution transaction) implements TransactionSynchronization, PriorityOrdered {
 
@@ -135,12 +138,16 @@ public final class ThreadTransaction {
             return HIGHEST_PRECEDENCE;
         }
 
-        /** Constant, because Spring keeps callbacks in a set, and the first identity hash of a transaction is slow. */
+        /**
+         * Returns a constant. Spring keeps callbacks in a set, and the record's own method would compute the identity
+         * hash of the transaction, which is slow the first time.
+         */
         @Override
         public int hashCode() {
             return 0;
         }
 
+        /** Pushes an entry too, because all {@code afterCommit} callbacks run before {@link #afterCompletion}. */
         @Override
         public void afterCommit() {
             afterCompletion(STATUS_COMMITTED);

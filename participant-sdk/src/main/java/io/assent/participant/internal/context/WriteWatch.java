@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * to its thread. Watches can nest. Connections and HTTP clients report to the thread's watches through the static
  * methods, which do nothing if it has none.
  *
- * <p>For the same warnings, the thread also remembers whether it runs an {@linkplain #asyncMethod asynchronous method}
- * that has left its caller's transaction behind.
+ * <p>Independently of any watch, this class also records whether the thread runs an {@linkplain #asyncMethod
+ * asynchronous method} outside the transaction of the method's caller. The SDK warns about the work of such a method
+ * too.
  */
 public final class WriteWatch implements AutoCloseable {
 
@@ -31,8 +32,8 @@ public final class WriteWatch implements AutoCloseable {
     /**
      * Watches this thread until the instance is closed.
      *
-     * @param listener receives the phrase of each {@linkplain #report report}, and "changes data" at the first write
-     *     outside a branch
+     * @param listener receives a verb phrase that describes the work: the argument of each {@link #report}, and
+     *     "changes data" at the first write outside a branch
      */
     public static WriteWatch begin(Consumer<String> listener) {
         WriteWatch watch = new WriteWatch(listener);
@@ -49,7 +50,9 @@ public final class WriteWatch implements AutoCloseable {
         return state == null ? null : state.innermost;
     }
 
-    /** Returns the {@code @Async} method that this thread runs for a caller with a transaction, or null. */
+    /**
+     * Returns the name of the {@code @Async} method that this thread runs outside its caller's transaction, or null.
+     */
     public static @Nullable String asyncMethod() {
         ThreadState state = CURRENT.get();
         return state == null ? null : state.asyncMethod;

@@ -23,8 +23,9 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * stale and failed publications on threads without a tenant, so it would never resubmit that event.
  *
  * <p>This advice surrounds {@code EventPublicationRepository.create}, and must run inside the repository's transaction.
- * If the unit of work has selected a schema or role, it compares the table that this thread sees with the one that a new
- * thread sees.
+ * It acts only if the unit of work has changed a setting that can select a tenant, such as the schema or the role. The
+ * advice then checks that the name {@code event_publication} refers to the same table on this thread as on a new
+ * thread, which has no tenant.
  */
 public final class EventTableCheck implements MethodInterceptor {
 
@@ -35,7 +36,10 @@ public final class EventTableCheck implements MethodInterceptor {
     /** Supplies the registry's template, or null if its table needs no check. */
     private final Supplier<@Nullable JdbcTemplate> template;
 
-    /** The table that a thread without a tenant found last. */
+    /**
+     * The cached result of {@link #identifyTable} on a thread without a tenant, or {@link #NO_TABLE} before the first
+     * lookup. It is looked up again whenever an event goes to a different table.
+     */
     private volatile String sharedTable = NO_TABLE;
 
     public EventTableCheck(UnitOfWorkTracker units, Supplier<@Nullable JdbcTemplate> template) {
@@ -46,7 +50,7 @@ public final class EventTableCheck implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Object publication = invocation.proceed();
-        units.activeAccess().filter(BranchAccess::hasSelectedData).ifPresent(this::requireSharedTable);
+        units.activeAccess().filter(BranchAccess::hasSelectedTenant).ifPresent(this::requireSharedTable);
         return publication;
     }
 
@@ -82,7 +86,10 @@ public final class EventTableCheck implements MethodInterceptor {
         }
     }
 
-    /** PostgreSQL's driver does not report in which schema of the search path a query has found its table. */
+    /**
+     * Identifies the table by its OID, because PostgreSQL's driver does not report in which schema of the search path a
+     * query has found its table.
+     */
     private static String objectIdOfTable(Statement statement) throws SQLException {
         try (ResultSet result = statement.executeQuery("SELECT to_regclass('event_publication')::oid")) {
             return result.next() ? Objects.requireNonNullElse(result.getString(1), NO_TABLE) : NO_TABLE;

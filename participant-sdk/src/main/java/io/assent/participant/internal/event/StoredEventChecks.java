@@ -24,8 +24,8 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <ul>
  *   <li>On the serializer, it stops a distributed transaction from publishing an event that would be read back changed.
- *   <li>On the repository's queries for unfinished publications, it withholds each stored event that this release of the
- *       application cannot read in full. That event stays in the registry as undelivered.
+ *   <li>On the repository's queries for unfinished publications, it withholds each stored event that this release of
+ *       the application cannot read in full. That event stays in the registry as undelivered.
  * </ul>
  */
 public final class StoredEventChecks implements MethodInterceptor {
@@ -33,8 +33,9 @@ public final class StoredEventChecks implements MethodInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(StoredEventChecks.class);
 
     /**
-     * Set while {@link #readable} reads the events. It asks the advice on the serializer to check each one, because only
-     * the serializer sees the stored text.
+     * Set while {@link #readable} deserializes the events, and makes {@link #afterDeserialize} check each one for
+     * renamed properties. The check runs in the advice on the serializer, because only the serializer sees the stored
+     * text.
      */
     private static final ThreadLocal<@Nullable Boolean> CHECKING = new ThreadLocal<>();
 
@@ -58,7 +59,10 @@ public final class StoredEventChecks implements MethodInterceptor {
         }
     }
 
-    /** Fails if a property of the stored JSON object seems to have been renamed, so that the event has lost its value. */
+    /**
+     * Fails if a property of the stored JSON object seems to have been renamed, so that the deserialized event lacks
+     * the property's value. This applies only while {@link #CHECKING} is set.
+     */
     private static void afterDeserialize(EventSerializer serializer, @Nullable Object stored, @Nullable Object event) {
         if (CHECKING.get() != null && event != null && stored instanceof String json && json.startsWith("{")) {
             RenamedProperties.requireNone(
@@ -106,6 +110,7 @@ public final class StoredEventChecks implements MethodInterceptor {
         try {
             for (Object publication : publications) {
                 try {
+                    // This deserializes the event, and throws if the event cannot be read in full.
                     Object unused = ((TargetEventPublication) publication).getEvent();
                     readable.add(publication);
                 } catch (RuntimeException e) {

@@ -58,11 +58,13 @@ final class DurableFiles {
             Files.createDirectories(directory);
             sync(parent);
         } else if (Files.isReadable(parent) && Files.isWritable(parent)) {
-            sync(parent); // A process may have created it, and crashed before the sync.
+            // An earlier process may have created the directory, and crashed before this sync. It could have done
+            // so only in a writable parent, and only a readable parent can be opened for the sync.
+            sync(parent);
         }
     }
 
-    /** Makes the entries of a directory durable. Java cannot do that on Windows. */
+    /** Makes the entries of a directory durable. Does nothing on Windows, where Java cannot sync a directory. */
     static void sync(Path directory) throws IOException {
         if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel channel = FileChannel.open(directory)) {

@@ -27,12 +27,13 @@ import org.springframework.util.unit.DataSize;
  *
  * <ul>
  *   <li>New content waits in the staged file, which is renamed to the target.
- *   <li>For a deletion, the target is renamed to the staged file. A staged file therefore shows that the deletion is
- *       done.
+ *   <li>For a deletion, the target is renamed to the staged file. For such an action, the existence of the staged
+ *       file therefore shows that the deletion is done.
  * </ul>
  *
- * <p>Confirm can be called repeatedly, and even late. The action's directory is removed before its lock on the path is
- * released. A late call then fails to rename in either direction, so it cannot disturb a newer change of the file.
+ * <p>{@link #confirm} can be called repeatedly, even after the action has released its lock on the path. The action's
+ * directory is removed before that lock is released. Such a late call therefore fails to rename in either direction,
+ * and cannot disturb a newer change of the file.
  */
 public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         implements ActionHandler<FileChanges.Change, FileChanges.Staged> {
@@ -56,6 +57,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
         InputStream open(Path target) throws IOException;
     }
 
+    /** Always throws, because {@link StagedFiles} calls {@link #stageContent} or {@link #stageDeletion} instead. */
     @Override
     public Staged reserve(UUID id, Change change) {
         throw new IllegalArgumentException("The action \"" + NAME + "\" can only be run through TransactionalFiles.");
@@ -81,7 +83,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
                 FilePermissions.requireReplaceable(target, directory);
             }
             Staged staged = content == null
-                    ? prepareDeletion(id, target, stagedFile, targetExists)
+                    ? setUpDeletion(id, target, stagedFile, targetExists)
                     : writeContent(id, target, stagedFile, targetExists, content);
             DurableFiles.sync(directory);
             DurableFiles.sync(parentOf(directory));
@@ -92,7 +94,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
     }
 
     /** If there is nothing to delete, creates the staged file, which tells confirm that the deletion is done. */
-    private static Staged prepareDeletion(UUID id, Path target, Path stagedFile, boolean targetExists)
+    private static Staged setUpDeletion(UUID id, Path target, Path stagedFile, boolean targetExists)
             throws IOException {
         if (!targetExists) {
             createStagedFile(id, target, stagedFile);
@@ -103,7 +105,7 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
     private Staged writeContent(UUID id, Path target, Path stagedFile, boolean targetExists, ContentSource content)
             throws IOException {
         createStagedFile(id, target, stagedFile);
-        // The file is opened first, because the target's permissions may not allow writing.
+        // The staged file is opened before it receives the target's permissions, which may not allow writing.
         try (FileChannel channel = FileChannel.open(stagedFile, StandardOpenOption.WRITE)) {
             if (targetExists) {
                 FilePermissions.copy(target, stagedFile);
@@ -228,7 +230,8 @@ public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
     @Override
     public void cancel(UUID id, Change change) {
         try {
-            // A crash in createStagedFile leaves this file. A path that has become invalid must not fail the cancel.
+            // A crash in createStagedFile can leave the temporary file. The path is resolved without checks, so that
+            // the cancel succeeds even if the path has become invalid.
             Path temporary = temporaryFile(id, root.resolveUnchecked(change.path()));
             if (Files.exists(temporary)) {
                 Files.delete(temporary);

@@ -7,7 +7,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 
-/** Keeps the replacement of a file by a rename within the Unix rules for permissions. Does nothing on other systems. */
+/**
+ * Handles Unix permissions for a file that the commit will delete, or replace by renaming a staged file. It does
+ * nothing on other file systems.
+ */
 final class FilePermissions {
 
     private static final int STICKY_BIT = 1 << 9;
@@ -19,7 +22,7 @@ final class FilePermissions {
      * Fails if this process could not replace or delete the file after the commit. In a directory with the sticky bit,
      * only root and the owners of the file and of the directory may do that.
      *
-     * @param createdByThisProcess any such path, whose owner reveals the user of this process
+     * @param createdByThisProcess any path that this process has created. Its owner is the user of this process
      */
     static void requireReplaceable(Path file, Path createdByThisProcess) throws IOException {
         Path directory = Objects.requireNonNull(file.getParent());

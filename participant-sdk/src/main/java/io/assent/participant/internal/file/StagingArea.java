@@ -27,11 +27,11 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * The directory {@code .assent/<volume>} below {@code assent.files.root}, in which {@link FileChanges} keeps one
- * directory for each pending change. While the application runs, this class also removes abandoned ones.
+ * directory for each pending change. While the application runs, this class also removes abandoned directories.
  *
- * <p>All instances must mount the same volume. One that had another would not see a staged change, and could take it
- * for complete. The name {@code <volume>} is therefore random and stored in the participant's database, and an instance
- * that lacks the directory fails.
+ * <p>All instances of the service must mount the same volume. An instance with another volume would not find a staged
+ * change, and could conclude that the change is complete. The name {@code <volume>} is therefore random and stored in
+ * the participant's database, and an instance that lacks the directory fails.
  */
 public final class StagingArea implements SmartLifecycle {
 
@@ -180,7 +180,7 @@ public final class StagingArea implements SmartLifecycle {
         }
     }
 
-    /** Does not interrupt a running cleanup, because H2 would close its file. */
+    /** Does not interrupt a running cleanup, because an interrupt would make H2 close the database file. */
     @Override
     public synchronized void stop() {
         if (cleaner != null) {

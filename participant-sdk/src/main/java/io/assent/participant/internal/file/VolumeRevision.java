@@ -15,10 +15,10 @@ import java.util.stream.Stream;
  * right directories but lacks committed changes.
  *
  * <p>The volume and the database each hold a revision number. On the volume, it is part of the name of the empty file
- * {@code .assent/<volume>.<number>}. Each applied change raises the number there first, and then in the database. A
- * volume whose number is lower than the database's therefore lacks a change.
+ * {@code .assent/<volume>.<number>}. Each applied change raises the number on the volume first, and then in the
+ * database. A volume whose number is lower than the database's therefore lacks a change.
  *
- * @param volume the directory {@code .assent/<volume>}
+ * @param volume the directory {@code .assent/<volume>} of the {@link StagingArea}, whose name identifies the volume
  */
 record VolumeRevision(Path volume, ActionJournal journal) {
 
@@ -45,22 +45,25 @@ record VolumeRevision(Path volume, ActionJournal journal) {
                 Files.move(fileOf(current), fileOf(current + 1), StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (NoSuchFileException e) {
-            return; // Another change has just raised the number, which covers this one too.
+            return; // Another change has just renamed the file, and the higher number covers this change too.
         }
-        DurableFiles.sync(staging());
+        DurableFiles.sync(assentDirectory());
         journal.raiseSharedValue(KEY, format(current + 1));
     }
 
-    /** Changes the directory first, so that the client of a network file system discards its cached listing. */
+    /**
+     * Reads the number again after creating and deleting a file in {@code .assent}, which makes the client of a network
+     * file system discard its cached listing of that directory.
+     */
     private long uncachedRevisionOnVolume() throws IOException {
-        Files.delete(Files.createTempFile(staging(), "probe", null));
+        Files.delete(Files.createTempFile(assentDirectory(), "probe", null));
         return revisionOnVolume();
     }
 
     /** Returns the number in the name of the revision file, or 0 if there is no such file yet. */
     private long revisionOnVolume() throws IOException {
         String pattern = Pattern.quote(volume.getFileName() + ".") + "\\d{" + DIGITS + "}";
-        try (Stream<Path> files = Files.list(staging())) {
+        try (Stream<Path> files = Files.list(assentDirectory())) {
             return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(name -> name.matches(pattern))
                     .mapToLong(name -> Long.parseLong(name.substring(name.length() - DIGITS)))
@@ -69,7 +72,7 @@ record VolumeRevision(Path volume, ActionJournal journal) {
         }
     }
 
-    private Path staging() {
+    private Path assentDirectory() {
         return Objects.requireNonNull(volume.getParent());
     }
 
@@ -77,7 +80,7 @@ record VolumeRevision(Path volume, ActionJournal journal) {
         return volume.resolveSibling(volume.getFileName() + "." + format(number));
     }
 
-    /** Pads the number, because the database compares texts. */
+    /** Pads the number with zeros, because the database compares revisions as strings. */
     private static String format(long number) {
         String digits = Long.toString(number);
         return "0".repeat(DIGITS - digits.length()) + digits;

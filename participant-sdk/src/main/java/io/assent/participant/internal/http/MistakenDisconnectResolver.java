@@ -27,7 +27,10 @@ import org.springframework.web.util.DisconnectedClientHelper;
  *
  * <p>This resolver offers such an exception to the resolvers after it, and so to the application's exception handlers.
  * If none of them produces a response, it throws the exception, which the servlet container logs and reports like any
- * other. Exceptions outside transactions and sagas are left to Spring.
+ * other.
+ *
+ * <p>An exception is left to Spring unless the request carries a transaction or saga, or {@link MistakenDisconnects}
+ * attributes the exception to one or to the SDK.
  *
  * @param beans the bean factory that has the other resolvers
  */
@@ -45,10 +48,11 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
         if (!isMistakenForDisconnect(request, response, failure)) {
             return null;
         }
-        // A response that has begun cannot report the failure. The container then closes the connection.
-        boolean begun = response.isCommitted();
+        // The later resolvers see the exception in any case, but a committed response can no longer report it. The
+        // exception is then thrown below, so that the container closes the connection.
+        boolean alreadyCommitted = response.isCommitted();
         ModelAndView view = delegate(request, response, handler, failure);
-        if (view != null && !begun) {
+        if (view != null && !alreadyCommitted) {
             return view;
         }
         // An application's filter may catch the exception and pass it to Spring's resolver again. That resolver would
@@ -69,8 +73,8 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
     }
 
     /**
-     * Returns whether a write to this response has failed. If the response has not begun, a failed write was to another
-     * client, such as a subscriber of server-sent events.
+     * Returns whether a write to this response has failed. If this response is not committed yet, the failed write was
+     * to another client, such as a subscriber of server-sent events.
      */
     private static boolean hasClientReallyDisconnected(HttpServletResponse response, Throwable failure) {
         return response.isCommitted()
@@ -85,7 +89,7 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
     private @Nullable ModelAndView delegate(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
         int status = response.getStatus();
-        response.setContentType(null);
+        response.setContentType(null); // Lets hasChanged notice that a resolver has set one.
         for (HandlerExceptionResolver resolver : laterResolvers()) {
             ModelAndView view = resolver.resolveException(request, response, handler, failure);
             if (view != null && (!view.isEmpty() || hasChanged(response, status))) {

@@ -50,7 +50,7 @@ public record ProblemResponse(
         write(request, response);
     }
 
-    /** Writes this problem as the complete response. Nothing must have been written to the response before. */
+    /** Writes this problem as the complete response. The caller must not have written to the response yet. */
     public void write(HttpServletRequest request, HttpServletResponse response) throws IOException {
         write(
                 response,

@@ -23,8 +23,8 @@ import org.springframework.transaction.CannotCreateTransactionException;
  * threads. An initiator waits for other services and for the coordinators, whose requests to this service need a thread
  * too. If initiators held every thread, they would wait until their timeouts.
  *
- * <p>Initiators may use three quarters of the pool. A further one waits before its transaction begins, and the pool
- * grows by one thread meanwhile, so the number of threads that do work stays as configured.
+ * <p>Initiators may use three quarters of the pool. Any further initiator waits before its transaction begins. The pool
+ * grows by one thread during that wait, so the number of threads that do work stays as configured.
  */
 public final class TomcatThreads {
 
@@ -48,9 +48,9 @@ public final class TomcatThreads {
     }
 
     /**
-     * Returns the function that an initiator calls before its transaction begins. It waits for a permit for up to the
-     * given time, and returns the scope that releases the permit. It has no effect on virtual threads or in another
-     * server.
+     * Returns the function that an initiator calls before its transaction begins. The function waits for a permit for
+     * up to the given time, and returns the scope that releases the permit. It does nothing on a virtual thread, or in
+     * a server other than Tomcat.
      */
     public static Function<Duration, LocalBranches.Scope> admissionFor(ApplicationContext application) {
         AtomicReference<@Nullable TomcatThreads> current = new AtomicReference<>();

@@ -16,8 +16,9 @@ import org.springframework.util.ClassUtils;
  * A method that runs in an {@link EnclosingTransaction}: a branch, an initiator, a saga step or a compensation. This
  * class holds what the method declares, and logs the warnings about it. It is thread-safe.
  *
- * <p>Such a method <em>widens</em> an inner {@code @Transactional} if it has none itself. The inner transaction would
- * commit on its own without the SDK's annotation, and now lasts until the outer method returns.
+ * <p>If such a method has no {@code @Transactional} itself, it <em>widens</em> the transaction of an inner method that
+ * has one. Without the SDK's annotation on the outer method, that transaction would commit when the inner method
+ * returns. With the annotation, it lasts until the outer method returns.
  */
 public final class EnclosingMethod {
 
@@ -69,7 +70,11 @@ public final class EnclosingMethod {
         return declaresIsolation;
     }
 
-    /** Warns, once for each level, that a joining transaction runs at another level than it needs. */
+    /**
+     * Warns, once for each needed isolation level, that a joining transaction runs at another level.
+     *
+     * @param joining the name of that transaction, or null for an unnamed {@code TransactionTemplate}
+     */
     void reportIgnored(@Nullable String joining, Isolation needed, Isolation actual) {
         warn.about(
                 needed,
@@ -83,7 +88,12 @@ public final class EnclosingMethod {
                 needed);
     }
 
-    /** Warns once that a transaction of the application lasts until this method returns, unless that is declared. */
+    /**
+     * Warns once that this method widens a transaction of the application. There is no warning if this method has its
+     * own {@code @Transactional}, which shows that the wider transaction is intended.
+     *
+     * @param joining the name of the widened transaction, or null for an unnamed {@code TransactionTemplate}
+     */
     void reportWidened(@Nullable String joining) {
         if (isFirstWidening(joining)) {
             warn.about(
@@ -97,7 +107,10 @@ public final class EnclosingMethod {
         }
     }
 
-    /** Like {@link #reportWidened}, for an initiator, whose inner transactions each have a persistence context. */
+    /**
+     * Like {@link #reportWidened}, for an initiator. This warning does not mention managed entities, because each inner
+     * transaction of an initiator has its own persistence context.
+     */
     public void reportDeferred(String inner) {
         if (isFirstWidening(inner)) {
             warn.about(
@@ -111,7 +124,10 @@ public final class EnclosingMethod {
         }
     }
 
-    /** The transaction of a Spring Data repository does not count, because the application has not declared it. */
+    /**
+     * Returns whether this method widens the inner transaction, and has not warned of a widening yet. The transaction
+     * of a Spring Data repository does not count, because the application has not declared it.
+     */
     private boolean isFirstWidening(@Nullable String inner) {
         return !transactional && !warn.hasWarnedAbout(WIDENING) && (inner == null || !isRepositoryMethod(inner));
     }

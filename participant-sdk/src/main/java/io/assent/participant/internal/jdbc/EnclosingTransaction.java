@@ -24,9 +24,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * The Spring transaction around a method with one of the SDK's annotations. It applies the isolation level and the
  * timeout of the transactions that join it.
  *
- * <p>Spring ignores both attributes when a transaction joins another. A service method would therefore lose them as soon
- * as its caller receives an annotation. This class restores them for a transaction that joins directly, and so would
- * otherwise be the outermost one. Transactions inside that one follow Spring's rule.
+ * <p>Spring ignores both attributes when a transaction joins another. A {@code @Transactional} method would therefore
+ * lose them as soon as a developer adds one of the SDK's annotations to its caller. This class applies them for a
+ * transaction that joins <i>directly</i>, which means that no other joining transaction surrounds it. Spring's rule
+ * still holds for the transactions inside that one.
  *
  * <p>The timeout ends with the joining transaction. The level stays until the database transaction ends, and can change
  * only before the application's first statement. A level that the application has declared is never lowered.
@@ -39,7 +40,9 @@ public final class EnclosingTransaction implements AutoCloseable {
 
     private final @Nullable EnclosingTransaction outer = CURRENT.get();
     private final EnclosingMethod method;
-    private final Supplier<@Nullable Connection> connection;
+
+    /** Supplies the transaction's connection, or null if it has none. */
+    private final Supplier<@Nullable Connection> connectionSupplier;
 
     /** The connection holder or persistence context that identifies the transaction, if its manager reveals one. */
     private final @Nullable ResourceHolderSupport resource;
@@ -56,7 +59,7 @@ public final class EnclosingTransaction implements AutoCloseable {
     private EnclosingTransaction(
             EnclosingMethod method, PlatformTransactionManager manager, Supplier<@Nullable Connection> connection) {
         this.method = method;
-        this.connection = connection;
+        this.connectionSupplier = connection;
         this.resource = resourceOf(manager);
     }
 
@@ -105,7 +108,8 @@ public final class EnclosingTransaction implements AutoCloseable {
 
     /**
      * Returns whether this thread's Spring transaction would have begun at the same point without the SDK. Unlike
-     * {@link #isDeclared}, it is false if an SDK annotation has begun the transaction and a declared one has joined it.
+     * {@link #isDeclared}, the result is false if an SDK annotation has begun the transaction, and a transaction of the
+     * application has only joined it.
      */
     public static boolean isBegunByApplication() {
         EnclosingTransaction current = CURRENT.get();
@@ -161,7 +165,8 @@ public final class EnclosingTransaction implements AutoCloseable {
 
     /** Applies the attributes of a joining transaction and records it as running, unless it joins indirectly. */
     private void applyIfDirect(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder) {
-        // Neither a transaction inside a joined one nor the method's own @Transactional joins directly.
+        // Neither a transaction inside a joined one nor the method's own @Transactional joins directly. Spring gives
+        // the latter the name of the method.
         if (hasRunningJoin() || method.name().equals(definition.getName())) {
             return;
         }
@@ -176,7 +181,7 @@ public final class EnclosingTransaction implements AutoCloseable {
             throw new CannotCreateTransactionException(
                     "Failed to change the isolation level of the transaction of " + method.name(), e);
         }
-        joinedHasEnded = ended; // Only now, because a transaction that fails to begin never ends.
+        joinedHasEnded = ended; // Set last, because a transaction that fails to begin never reports its end.
     }
 
     private void applyAttributes(TransactionDefinition definition, BooleanSupplier ended, ResourceHolderSupport holder)
@@ -187,16 +192,16 @@ public final class EnclosingTransaction implements AutoCloseable {
         if (level == ISOLATION_DEFAULT && timeout == TIMEOUT_DEFAULT) {
             return;
         }
-        Connection current = connection.get();
-        if (current == null || !current.isWrapperFor(IsolationControl.class)) {
+        Connection connection = connectionSupplier.get();
+        if (connection == null || !connection.isWrapperFor(IsolationControl.class)) {
             return; // Only the SDK's own connections can apply the attributes.
         }
         if (level != ISOLATION_DEFAULT) {
-            applyIsolation(current, level, definition.getName());
+            applyIsolation(connection, level, definition.getName());
         }
         if (timeout > TIMEOUT_DEFAULT) {
             Runnable onExpiry = holder::setRollbackOnly;
-            current.unwrap(StatementDeadline.class).begin(timeout, ended, onExpiry);
+            connection.unwrap(StatementDeadline.class).begin(timeout, ended, onExpiry);
         }
     }
 
@@ -205,9 +210,9 @@ public final class EnclosingTransaction implements AutoCloseable {
      *
      * @param joining the name of that transaction, for the warning
      */
-    private void applyIsolation(Connection current, int wanted, @Nullable String joining) throws SQLException {
-        IsolationControl control = current.unwrap(IsolationControl.class);
-        int actual = current.getTransactionIsolation();
+    private void applyIsolation(Connection connection, int wanted, @Nullable String joining) throws SQLException {
+        IsolationControl control = connection.unwrap(IsolationControl.class);
+        int actual = connection.getTransactionIsolation();
         int level = Math.max(wanted, lowestAllowedLevel(actual));
         if (level == actual) {
             return;
@@ -216,7 +221,8 @@ public final class EnclosingTransaction implements AutoCloseable {
         if (lowers && (method.declaresIsolation() || control.isDeclared())) {
             return; // The application has chosen the stricter level itself, so it needs no warning.
         }
-        // A method with @Transactional may have relied on the default level before it received the SDK's annotation.
+        // An enclosing method with its own @Transactional would run at the default level even without the SDK's
+        // annotation, so it may rely on that level.
         boolean mustKeepDefault = lowers && method.isTransactional();
         boolean changed = !mustKeepDefault && control.changeTo(level);
         if (!changed) {
@@ -227,11 +233,14 @@ public final class EnclosingTransaction implements AutoCloseable {
         if (lowers) {
             levelToRestore = actual;
         }
-        // A manager that validates joining transactions compares their level with this one.
+        // A manager that validates joining transactions compares their level with the one set here.
         TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(level);
     }
 
-    /** The level outlasts the joining transaction, and must not make the work that follows read uncommitted data. */
+    /**
+     * Returns READ COMMITTED, or the actual level if that is already lower. A changed level outlasts the joining
+     * transaction, so a change to READ UNCOMMITTED would make the work that follows read uncommitted data.
+     */
     private static int lowestAllowedLevel(int actual) {
         return Math.min(actual, ISOLATION_READ_COMMITTED);
     }

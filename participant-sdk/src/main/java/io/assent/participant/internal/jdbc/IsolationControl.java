@@ -10,14 +10,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes the isolation level of a database transaction that has already begun. No engine allows that, so the
- * transaction is rolled back and begun again, and the SDK's own statements are repeated. This is possible only until the
- * application first uses the transaction.
+ * transaction is rolled back and begun again, and the SDK's own statements are repeated. This is possible only until
+ * the application first uses the transaction.
  *
  * <p>Each connection of the SDK has an instance, which it returns from {@code unwrap}. One thread uses it at a time.
  */
 public final class IsolationControl {
 
-    /** The methods of a connection whose effect a rollback could undo. */
+    /**
+     * The methods of a connection that count as a use of the transaction, because a restart could undo their effect.
+     */
     private static final Set<String> USES = Set.of(
             "createStatement", "prepareStatement", "prepareCall", "setSavepoint", "setSchema", "setCatalog", "unwrap");
 
@@ -29,7 +31,9 @@ public final class IsolationControl {
         void at(int level) throws SQLException;
     }
 
-    /** Restarts the current transaction, or is null once the application has used it. */
+    /**
+     * Restarts the current transaction. It is null if the application has used the transaction or a change has failed.
+     */
     private @Nullable Restart restart;
 
     private boolean declared;
@@ -46,7 +50,7 @@ public final class IsolationControl {
         this.failure = null;
     }
 
-    /** Returns whether the application has not used the transaction yet. */
+    /** Returns whether the level can still change, which ends when the application first uses the transaction. */
     public boolean canChange() {
         return restart != null;
     }
@@ -104,6 +108,7 @@ public final class IsolationControl {
             failure = e;
             throw e;
         }
+        // The transaction is still unused, so its level can change again.
         begin(available, /* declared= */ true);
         return true;
     }

@@ -21,7 +21,10 @@ public final class LocalTransactions {
         T on(Connection connection) throws SQLException;
     }
 
-    /** Restores a setting. It fails on a broken connection, and must then not replace the error that names the cause. */
+    /**
+     * Restores a setting of the connection in a try-with-resources statement. On a broken connection, restoring fails
+     * too. In a {@code finally} block, that failure would replace the exception that names the cause.
+     */
     @FunctionalInterface
     private interface Reset extends AutoCloseable {
         @Override
@@ -93,17 +96,18 @@ public final class LocalTransactions {
     private <T extends @Nullable Object> T runAndCommit(Connection connection, Work<T> work) throws SQLException {
         try {
             T result = work.on(connection);
+            // requireConfirmedCommit reads the commit's warnings, which show whether a standby may lack it (rule P14).
             connection.clearWarnings();
             connection.commit();
             BuiltInDialect.of(dialect).requireConfirmedCommit(connection);
             return result;
-        } catch (SQLException | RuntimeException e) {
-            rollBack(connection, e);
+        } catch (SQLException | RuntimeException | Error e) {
+            rollBack(connection, e); // Restoring auto-commit would otherwise commit the partial work.
             throw e;
         }
     }
 
-    private static void rollBack(Connection connection, Exception cause) {
+    private static void rollBack(Connection connection, Throwable cause) {
         try {
             connection.rollback();
         } catch (SQLException e) {

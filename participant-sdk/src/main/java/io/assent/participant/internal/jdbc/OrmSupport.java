@@ -10,6 +10,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
  *
  * <p>A {@code resource} is any object that Spring binds to the thread for a transaction manager, such as an {@code
  * EntityManagerHolder}. The methods ignore a resource that is not a supported persistence context.
+ *
+ * <p>The <i>request's persistence context</i> is one that was open before the distributed transaction and outlives it,
+ * as with Open Session in View.
  */
 public interface OrmSupport {
 
@@ -25,7 +28,11 @@ public interface OrmSupport {
         return false;
     }
 
-    /** Returns the connection of a persistence context that is in a transaction, or null if the resource is none. */
+    /**
+     * Returns the connection of a persistence context that is in a transaction.
+     *
+     * @return null if the resource is not a supported persistence context
+     */
     default @Nullable Connection connectionOf(Object resource) {
         return null;
     }
@@ -35,9 +42,9 @@ public interface OrmSupport {
      *
      * <ol>
      *   <li>It marks the transaction rollback-only if an entity was modified and never saved.
-     *   <li>It reconciles the request's persistence context with the changes. Its outdated entities are reloaded,
-     *       unless the transaction is rollback-only. If the changes concern it, it is {@linkplain #clearUnlessCommitted
-     *       cleared after an abort}.
+     *   <li>It reconciles the request's persistence context with the transaction's changes. Outdated entities are
+     *       reloaded, unless the transaction is rollback-only. If the persistence context may hold uncommitted values,
+     *       it is {@linkplain #clearUnlessCommitted cleared after an abort}.
      * </ol>
      *
      * @param resource the request's persistence context, whose entities are watched too, or null
@@ -46,15 +53,25 @@ public interface OrmSupport {
         return () -> {};
     }
 
-    /** Excludes the entities of a factory from {@link #watchEntities}, because one persistence context manages them. */
+    /**
+     * Excludes the entities of a factory from {@link #watchEntities}. This is for a method that runs as a single local
+     * transaction, whose commit saves all modified entities.
+     */
     default void stopWatching(Object resourceFactory) {}
 
-    /** Gives new persistence contexts the filters of one that the SDK has unbound from the thread, until the scope is closed. */
+    /**
+     * Gives new persistence contexts the mapper's filters that are enabled on the resource, until the scope is closed.
+     *
+     * @param resource a persistence context that the SDK has unbound from the thread
+     */
     default TransactionContext.Scope inheritFilters(Object resource) {
         return () -> {};
     }
 
-    /** Detaches all entities after an abort, because a later transaction would build on values that were never stored. */
+    /**
+     * Arranges for all entities of a persistence context to be detached unless the distributed transaction commits. A
+     * later transaction would otherwise build on values that were never stored.
+     */
     default void clearUnlessCommitted(TransactionContext context, Object resource) {}
 
     /** Detaches all entities of a persistence context. */
@@ -69,7 +86,8 @@ public interface OrmSupport {
     }
 
     /**
-     * Runs the action between the last flush of a persistence context and its commit, which an exception prevents.
+     * Runs the action between the last flush of a persistence context and its commit. An exception from the action
+     * prevents the commit.
      *
      * @return false if the resource is not a supported persistence context
      */

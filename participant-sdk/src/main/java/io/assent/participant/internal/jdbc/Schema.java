@@ -37,12 +37,12 @@ public enum Schema {
 
     private static final String FOLDER = "io/assent/participant/schema/";
 
-    /** The states of PostgreSQL's {@code lock_timeout} and {@code statement_timeout}. */
+    /** The SQLSTATE codes with which PostgreSQL reports a {@code lock_timeout} and a {@code statement_timeout}. */
     private static final Set<String> TIMEOUT_STATES = Set.of("55P03", "57014");
 
     private static final int MYSQL_LOCK_WAIT_TIMEOUT = 1205;
 
-    /** Matches the position before each name of a table in a script, where the schema is inserted. */
+    /** Matches the position before each table name in a script, where {@link Tables#prefix} is inserted. */
     private static final Pattern BEFORE_TABLE_NAME = Pattern.compile("(?i)(?<=\\b(?:TABLE|EXISTS|ON)\\s)(?=assent_)");
 
     /** The tables that every participant needs. */
@@ -56,8 +56,8 @@ public enum Schema {
     /**
      * The tables that one script creates.
      *
-     * @param suffix follows the name of the dialect in the script's file name
-     * @param prefix the tables' quoted schema and a dot, or empty for the connection's schema
+     * @param suffix the part of the script's file name that follows the dialect's name
+     * @param prefix the quoted name of the tables' database schema and a dot, or empty for the connection's schema
      */
     public record Tables(String suffix, List<String> names, String prefix) {
 
@@ -110,7 +110,8 @@ public enum Schema {
     }
 
     private static void create(Connection connection, Dialect dialect, Tables tables) throws SQLException {
-        // PostgreSQL fails if another instance creates the same table concurrently, at most once per table.
+        // On PostgreSQL, the script fails if another instance creates one of its tables at the same time. That can
+        // happen once for each table, so the script is retried as often.
         for (int retriesLeft = tables.names().size(); ; retriesLeft--) {
             try {
                 tables.create(connection, dialect);
@@ -123,7 +124,7 @@ public enum Schema {
                     refuseIfBlocked(String.join(" or ", tables.names()), cause);
                 }
                 if (tablesExist(connection, dialect, tables)) {
-                    return; // Another instance was faster, or the tables are there and the user may not create any.
+                    return; // Another instance has created them, or the user lacks permission but they exist already.
                 }
                 if (retriesLeft == 0) {
                     throw new StartupRefusedException(
@@ -137,14 +138,14 @@ public enum Schema {
         }
     }
 
-    /** Returns whether the table of actions exists. */
+    /** Returns whether the table {@code assent_action} exists under the {@linkplain Tables#prefix prefix}. */
     public static boolean actionsExistIn(DataSource dataSource, Dialect dialect, String prefix) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             try {
                 return exists(connection, dialect, prefix + "assent_action");
             } catch (SQLException e) {
                 if (!String.valueOf(e.getSQLState()).startsWith("42")) {
-                    throw e; // Only class 42 reports a table that is missing or not accessible.
+                    throw e; // Only SQLSTATE class 42 reports a table that is missing or not accessible.
                 }
                 return false;
             } finally {
@@ -178,7 +179,12 @@ public enum Schema {
         }
     }
 
-    /** Returns false if the dialect knows that the table is missing. Otherwise reads the table, and throws if that fails. */
+    /**
+     * Returns true if the table can be read, and false if the database's catalog shows that it is missing.
+     *
+     * @throws SQLException if the table cannot be read, which includes a missing table if the dialect cannot check the
+     *     catalog
+     */
     private static boolean exists(Connection connection, Dialect dialect, String table) throws SQLException {
         if (BuiltInDialect.of(dialect).lacksTable(connection, table)) {
             return false;
@@ -193,7 +199,10 @@ public enum Schema {
         }
     }
 
-    /** Throws if the table cannot be read. A timeout refuses the startup, so it is not taken for a missing table. */
+    /**
+     * Throws if the table cannot be read. A timeout causes a {@link StartupRefusedException}, because callers can take
+     * an {@link SQLException} for a missing table.
+     */
     private static void requireReadable(Connection connection, String table) throws SQLException {
         try {
             Sql.number(connection, "SELECT COUNT(*) FROM " + table + " WHERE 1 = 0");

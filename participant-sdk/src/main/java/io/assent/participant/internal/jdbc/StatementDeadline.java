@@ -12,9 +12,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionTimedOutException;
 
 /**
- * Applies the timeout of a joining Spring transaction to the statements of one connection. As in Spring, a statement may
- * take the remaining time, and is rejected once that has run out. Spring's own deadline is not used, because it cannot be
- * lifted before the enclosing transaction ends.
+ * Applies the timeout of a Spring transaction that joins an {@link EnclosingTransaction} to the statements of one
+ * connection. Spring itself ignores the timeout of a joining transaction. As under a Spring timeout, a statement may
+ * take the remaining time, and is rejected once that has run out. Spring's own deadline is not used, because it would
+ * stay in effect until the enclosing transaction ends.
  *
  * <p>Each connection of the SDK has an instance, which it returns from {@code unwrap}. One thread uses it at a time.
  */
@@ -49,12 +50,12 @@ public final class StatementDeadline {
                     "Transaction timed out: its timeout was " + current.seconds() + " s");
         }
         int seconds = secondsRoundedUp(left);
-        int own = statement.getQueryTimeout();
-        statement.setQueryTimeout(own == 0 ? seconds : Math.min(own, seconds));
+        int ownTimeout = statement.getQueryTimeout();
+        statement.setQueryTimeout(ownTimeout == 0 ? seconds : Math.min(ownTimeout, seconds));
         try {
             return call.run();
         } finally {
-            restore(statement, own);
+            restore(statement, ownTimeout);
         }
     }
 

@@ -22,14 +22,15 @@ import org.springframework.web.context.request.async.WebAsyncUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Handles incoming requests that carry no transaction or no saga. It has two tasks:
+ * Handles incoming requests that arrive without a transaction, without a saga, or without both. It has two tasks:
  *
  * <ul>
- *   <li>It removes the response headers that list a transaction's branches or a saga's effects, unless the request
- *       belongs to one. A controller that returns a participant's response would otherwise reveal them to an outside
- *       client.
- *   <li>If the caller says that it has a transaction or a saga which it did not send, the filter warns about work that
- *       would stay after the caller's failure.
+ *   <li>It removes the response header that lists branches if the request has no transaction, and the one that lists a
+ *       saga's effects if the request has no saga. A controller that returns a participant's response would otherwise
+ *       reveal these headers to an outside client.
+ *   <li>A caller marks its request if it has a transaction or a saga but does not send it, for example because this
+ *       host is not in its {@code assent.propagation.hosts}. For such a request, the filter warns about work that would
+ *       stay in effect if the caller failed.
  * </ul>
  */
 public final class BoundaryFilter extends OncePerRequestFilter {
@@ -54,9 +55,11 @@ public final class BoundaryFilter extends OncePerRequestFilter {
     }
 
     /**
-     * Watches the request's thread until the scope is closed, and later the thread of a controller's {@code Callable}.
+     * Begins a {@link WriteWatch} on the request's thread, which lasts until the returned scope is closed. If the
+     * controller returns a {@code Callable}, the thread that runs it gets a watch of its own.
      */
     private TransactionContext.Scope watchWrites(HttpServletRequest request) {
+        // Each call of get() begins a watch, and returns the action that ends it.
         Supplier<Runnable> watchCurrentThread = () -> WriteWatch.begin(work -> warn(request, work))::close;
         WebAsyncUtils.getAsyncManager(request)
                 .registerCallableInterceptor(BoundaryFilter.class, new CallablePropagation(watchCurrentThread));
@@ -64,6 +67,7 @@ public final class BoundaryFilter extends OncePerRequestFilter {
         return endWatch::run;
     }
 
+    /** Logs the warning. The work is a verb phrase from the watch, such as "changes data". */
     private void warn(HttpServletRequest request, String work) {
         String route = Routes.of(request);
         String unsent = request.getHeader(Headers.UNPROPAGATED) != null ? "transaction" : "saga";

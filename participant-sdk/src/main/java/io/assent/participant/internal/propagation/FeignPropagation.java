@@ -42,7 +42,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
             && ClassUtils.isPresent(
                     "org.springframework.cloud.openfeign.FeignClient", FeignPropagation.class.getClassLoader());
 
-    /** The first capability wraps the client most closely, and so sees every attempt. */
+    /** Puts this capability first. It then wraps the client most closely, and so sees every attempt. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -64,8 +64,8 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
     }
 
     /**
-     * Runs each method of the client as a {@link SagaTask}. Its decoder can throw after a successful response, and the
-     * saga must then learn that the application has not seen that success.
+     * Runs each method of the client as a {@link SagaTask}. Feign's decoder can throw after a successful response, and
+     * the saga must then learn that the application has not seen that success.
      */
     @Override
     public InvocationHandlerFactory enrich(InvocationHandlerFactory factory) {
@@ -80,7 +80,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
         return arguments -> SagaTask.runBlocking(name, () -> handler.invoke(arguments));
     }
 
-    /** Some of Feign's clients accept characters that a URI must not have. */
+    /** Parses the URL, leniently if necessary, because some of Feign's clients accept characters that a URI forbids. */
     private static URI uriOf(Request request) {
         try {
             return URI.create(request.url());
@@ -98,7 +98,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
                 : template.methodMetadata().template().path();
     }
 
-    /** Sends the request, and again for as long as the call asks for it. */
+    /** Sends the request, and resends it for as long as the {@link OutgoingCall} asks for that. */
     private static Response send(
             OutgoingCall call, Client client, Client withoutBalancer, Request original, Request.Options options)
             throws IOException {
@@ -117,10 +117,10 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
             throws IOException {
         HttpHeaders headers = headersOf(original.headers());
         call.beforeSend(headers, original.body());
-        boolean toInstance = !call.uri().equals(call.original);
-        Request request = copy(original, toInstance ? call.uri().toString() : original.url(), headers);
-        // A load balancer would take the address of a particular instance for the name of a service.
-        Client sender = toInstance ? withoutBalancer : client;
+        boolean rerouted = !call.uri().equals(call.original);
+        Request request = copy(original, rerouted ? call.uri().toString() : original.url(), headers);
+        // A resent call can go to a particular instance, whose address a load balancer would take for a service name.
+        Client sender = rerouted ? withoutBalancer : client;
         try {
             return receive(call, sender.execute(request, options));
         } catch (IOException | RuntimeException e) {

@@ -13,11 +13,11 @@ import org.springframework.http.HttpStatus;
 
 /**
  * One request of the application, independent of its HTTP client. The adapter of that client calls {@link #beforeSend},
- * sends the request, and reports the result to {@link #onResponse} or {@link #onFailure}. Their results tell it how to
- * continue. Finally it closes the call.
+ * sends the request, and then calls {@link #onResponse} or {@link #onFailure}. The return value tells the adapter how
+ * to continue. Finally, the adapter closes the call.
  *
- * <p>This class itself serves a request that takes part in nothing. The subclasses add the rules for a transaction and
- * for a saga.
+ * <p>This base class serves a request that carries neither a transaction nor a saga. The subclasses add the rules for a
+ * transaction and for a saga.
  */
 sealed class OutgoingCall implements AutoCloseable permits TransactionCall, SagaRequest {
 
@@ -41,7 +41,7 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
 
     final String method;
 
-    /** The URL that the application has named. */
+    /** The URL that the application has named. A resent request can go to another {@link #uri}. */
     final URI original;
 
     /** The headers that {@link Propagator} has chosen, which are the same in each attempt. */
@@ -78,7 +78,10 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
         beforeSend(headers);
     }
 
-    /** Records the response. Status 428 may mean that the service requires a transaction, which only the body tells. */
+    /**
+     * Examines the status and the headers of the response. This implementation asks for the body of a problem response
+     * with status 428, because only the body tells whether the service requires a transaction.
+     */
     ResponseHandling onResponse(int status, HttpHeaders headers) {
         return status == HttpStatus.PRECONDITION_REQUIRED.value() && ReceivedProblem.isProblem(headers)
                 ? ResponseHandling.READ_PROBLEM
@@ -86,12 +89,14 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
     }
 
     /**
-     * Examines the body of a rejection. A missing transaction is logged, because a fallback can swallow the exception.
+     * Examines the body of a problem response. If the service requires a transaction and has received none, this method
+     * logs an error, because the application's fallback could swallow the HTTP client's exception.
      *
      * @param sent the headers with which the request was sent
      */
     ErrorHandling onProblem(byte[] body, HttpHeaders sent) {
         if (ReceivedProblem.read(body, original).type() == ProblemType.TRANSACTION_REQUIRED) {
+            // The header UNPROPAGATED means that the caller had a transaction, which the request did not carry.
             LOG.error(
                     "{} rejected a {} request, because it had no distributed transaction. {}",
                     host(),
@@ -105,13 +110,14 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
         return ErrorHandling.PASS_ON;
     }
 
-    /** Records that the request ended without a response, so that it may or may not have been executed. */
+    /** Handles a request that has ended without a response, and so may or may not have been executed. */
     ErrorHandling onFailure(Throwable failure) {
         return ErrorHandling.PASS_ON;
     }
 
     /**
-     * Returns the action to run if the body of the recorded response breaks off, or null if that affects no outcome.
+     * Returns the action to run if reading the response's body fails, or null if such a failure does not matter to a
+     * transaction or saga.
      */
     @Nullable
     Runnable bodyFailureHandler() {

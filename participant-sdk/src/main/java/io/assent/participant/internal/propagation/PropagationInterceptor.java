@@ -79,13 +79,17 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         }
     }
 
-    /** Sends a request in a transaction or saga so that each of its attempts passes this interceptor exactly once. */
+    /**
+     * Sends a request in a transaction or saga, so that each attempt is intercepted exactly once. {@link #SENDING}
+     * prevents a second interception, and {@link RepeatableExecution} prevents a missed one.
+     */
     private ClientHttpResponse sendInContext(
             OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         HttpHeaders outer = SENDING.get();
         SENDING.set(request.getHeaders());
-        // Without this, a retry on Spring 6 would skip the interceptor, and the commit could miss its branches.
+        // On Spring 6, a retry by an earlier interceptor would otherwise skip this one, and the commit could miss the
+        // branches in its response.
         try (RepeatableExecution repeatable = new RepeatableExecution(this, execution)) {
             return send(call, request, body, repeatable);
         } finally {
@@ -94,9 +98,12 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     }
 
     /**
-     * Returns whether this thread has already intercepted the request, which must not count as a second call. That
-     * happens if a factory wraps the result of {@code RestTemplate.getRequestFactory}, which includes the interceptors.
-     * The request is recognized by the headers whose values are specific to one call.
+     * Returns whether this thread is already intercepting the request, which must not count as a second call. A request
+     * arrives twice if a factory wraps the result of {@code RestTemplate.getRequestFactory}, because that result
+     * includes the interceptors.
+     *
+     * <p>The request is recognized by a header whose value differs between calls: the transaction's remaining time, or
+     * the ID of a saga's call.
      */
     private static boolean isAlreadyIntercepted(HttpRequest request) {
         HttpHeaders outer = SENDING.get();
@@ -115,14 +122,17 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         StreamingRequests.installFactory(template, "requestFactory");
     }
 
-    /** Marks a request as unpropagated if its template no longer has this interceptor. */
+    /**
+     * If the template no longer has this interceptor, adds the headers that tell a participant that the request was
+     * sent without its caller's transaction or saga.
+     */
     private void markIfRemoved(RestTemplate template, HttpRequest request) {
         if (!template.getInterceptors().contains(this)) {
             Propagator.marksOf(Caller.current(), request.getMethod().name()).forEach(request.getHeaders()::set);
         }
     }
 
-    /** Sends the request, and again for as long as the call asks for it. */
+    /** Sends the request, and resends it for as long as the {@link OutgoingCall} returns {@code RESEND}. */
     static ClientHttpResponse send(
             OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
@@ -174,7 +184,8 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             OutgoingCall call, HttpRequest request, ClientHttpResponse response) throws IOException {
         if (call instanceof SagaRequest saga) {
             saga.afterSend(request.getHeaders());
-            // The client converts the body outside its interceptors, so only the observer sees a failure of that.
+            // The client converts the body after its interceptors have returned. Only the ReadFailureObserver sees a
+            // failed conversion, and it finds the call in this attribute.
             request.getAttributes().put(ReadFailureObserver.CALL, saga.sagaCall());
         }
         ResponseHandling handling = call.onResponse(response.getStatusCode().value(), response.getHeaders());

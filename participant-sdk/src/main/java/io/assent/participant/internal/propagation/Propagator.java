@@ -21,15 +21,16 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
 /**
- * Decides what an outgoing request takes part in, for every kind of HTTP client. The adapters call {@link #start},
- * which chooses the kind of {@link OutgoingCall}:
+ * Decides whether an outgoing request takes part in the transaction or saga of its {@link Caller}, the code that sends
+ * it. The adapters for all HTTP clients call {@link #start}, which chooses the kind of {@link OutgoingCall}:
  *
  * <ul>
- *   <li>In a transaction, a {@link TransactionCall}. That also applies inside a saga, because no step can run in a
- *       transaction.
+ *   <li>In a transaction, a {@link TransactionCall}. This holds even if the caller also has a saga, because no step can
+ *       run in a distributed transaction.
  *   <li>In a saga without a transaction, a {@link SagaRequest}.
- *   <li>Otherwise, and for a host that takes no part, a plain call. If its caller has a transaction or a saga, the
- *       request is <i>marked</i> as unpropagated, so that a participant rejects it instead of working independently.
+ *   <li>Otherwise, and for a host that takes no part, a plain call. If the caller has a transaction, or has a saga and
+ *       the request can write, a header <i>marks</i> the request as unpropagated. A participant then rejects it instead
+ *       of working independently.
  * </ul>
  *
  * <p>This class is thread-safe.
@@ -68,8 +69,9 @@ public final class Propagator {
     }
 
     /**
-     * Warns if the call would stay outside a transaction or saga that exists further up: in the caller of an
-     * {@code @Async} method, or in a calling service that has not sent it.
+     * Warns if the call stays outside a transaction or saga that its sender does not have. That can be the transaction
+     * of the code that has called the current {@code @Async} method. It can also be a transaction or saga that a
+     * calling service has not propagated to this one.
      */
     private void warnIfIndependent(Caller caller, String method, URI uri) {
         String asyncMethod = WriteWatch.asyncMethod();
@@ -94,7 +96,7 @@ public final class Propagator {
     }
 
     /**
-     * Starts a call, which the caller must close.
+     * Starts a call, which the adapter must close.
      *
      * @param template the URI template, or null
      */
@@ -144,9 +146,11 @@ public final class Propagator {
     }
 
     /**
-     * Registers a call with its transaction, or returns null if that has ended. The transaction aborts if it ends while
-     * the call is running, because the commit could miss the call's work. A call that only reads, or that a circuit
-     * breaker may give up, is exempt from this rule.
+     * Registers a call with its transaction, or returns null if the transaction has ended.
+     *
+     * <p>The transaction aborts if it ends while the call is running, because the commit could miss the call's work.
+     * Two kinds of call are exempt: one that only reads, and one whose transaction a circuit breaker has {@linkplain
+     * Caller#carried carried} to this thread, because the breaker may stop waiting for it.
      */
     private static TransactionContext.@Nullable Scope registerCall(
             TransactionContext transaction, Caller caller, String method) {
@@ -160,7 +164,8 @@ public final class Propagator {
     }
 
     /**
-     * Returns whether {@code assent.propagation.hosts} names the host. Unlike {@link #takesPart}, false without a list.
+     * Returns whether {@code assent.propagation.hosts} names the host. Unlike {@link #takesPart}, this method returns
+     * false if there is no list of hosts.
      */
     boolean isListed(URI uri) {
         return listed != null && listed.test(uri);

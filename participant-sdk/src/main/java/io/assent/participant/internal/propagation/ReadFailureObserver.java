@@ -10,8 +10,9 @@ import org.springframework.http.HttpRequest;
 import org.springframework.http.client.observation.ClientRequestObservationContext;
 
 /**
- * Notes that a {@code RestClient} or {@code RestTemplate} throws after a successful response, as when it cannot convert
- * the body. That happens outside its interceptors, and only its observation sees the exception.
+ * Tells a {@link SagaCall} if its {@code RestClient} or {@code RestTemplate} throws after a successful response, as
+ * when the client cannot convert the body. The client throws such an exception outside its interceptors, so only the
+ * request's observation sees it.
  */
 public final class ReadFailureObserver implements ObservationHandler<ClientRequestObservationContext> {
 
@@ -31,7 +32,10 @@ public final class ReadFailureObserver implements ObservationHandler<ClientReque
         }
     }
 
-    /** Returns a registry for clients that have none. It observes only calls in a saga, and has no current observation. */
+    /**
+     * Returns a registry with this handler, for clients that have no registry. It observes only the calls in a saga,
+     * and does not track a current observation.
+     */
     public ObservationRegistry asRegistry() {
         ObservationRegistry.ObservationConfig config =
                 new ObservationRegistry.ObservationConfig().observationHandler(this);

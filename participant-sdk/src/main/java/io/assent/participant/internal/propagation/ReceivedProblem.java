@@ -14,7 +14,8 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A problem response to a call, such as one that names another instance or reports that the branch is lost.
+ * The problem details (RFC 9457) with which a called service has rejected a call. They may, for example, report that
+ * the branch is lost, or name another instance of the service to which the call can be resent.
  *
  * @param type the problem's type, or null if it is not one of Assent's
  * @param instanceUrl the URI of the same call at another instance, or null if the problem names no usable one
@@ -70,8 +71,9 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
     }
 
     /**
-     * A gateway may have stripped a prefix from the path, and the instances behind it expect the path without that
-     * prefix. The standard field {@code instance} has the path that the service received.
+     * Returns the path for a call that goes directly to an instance. A gateway may have stripped a prefix from the
+     * requested path, and the instances behind it expect the path without that prefix. The problem's standard field
+     * {@code instance}, which is unrelated to {@code instanceUrl}, has the path that the service received.
      */
     private static String pathAtInstance(JsonNode problem, URI requested) {
         String received = problem.path("instance").asString("");

@@ -22,12 +22,14 @@ import org.springframework.core.NestedExceptionUtils;
 
 /**
  * The outermost filter for requests in which the SDK has {@linkplain RejectedWork rejected work}. It logs the rejection
- * once for each route, and explains an unhandled one to a caller with a transaction.
+ * once for each route. If the application does not handle the rejection and the caller has sent a transaction, the
+ * filter responds with the rejection's message.
  *
  * <p>It also keeps an exception handler from turning a rejection into a success, after which the caller would commit
  * without that work. The inner filters for transactions and sagas normally abort or cancel in that case. They cannot if
- * the caller has not sent its transaction or saga, or if an outer filter or an error page chooses the status. This
- * filter then sets status 500. Requests of callers without a transaction or saga keep their status.
+ * a header reports that the caller has a transaction or saga that it did not send, or if an outer filter or an error
+ * page chooses the status. This filter then sets status 500. If the caller has no transaction or saga at all, the
+ * status stays as it is.
  */
 public final class RejectedWorkFilter implements Filter {
 
@@ -79,12 +81,16 @@ public final class RejectedWorkFilter implements Filter {
 
     private void warn(HttpServletRequest request, String message) {
         String route = Routes.of(request);
+        // In an error dispatch, the route is that of the error page, not the one whose work was rejected.
         if (request.getDispatcherType() != DispatcherType.ERROR) {
             warn.about(route, "Work of {} was rejected. This is logged once for each route. {}", route, message);
         }
     }
 
-    /** Checks a response's status. As a wrapper, it does so before sending, while the status can still be changed. */
+    /**
+     * Checks a response's status. If the filter chain uses it as the response, the check runs just before sending,
+     * while the status can still be changed.
+     */
     private final class CheckedResponse extends InterceptedResponse {
 
         private final HttpServletRequest request;

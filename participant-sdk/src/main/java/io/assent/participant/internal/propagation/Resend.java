@@ -22,10 +22,11 @@ import org.springframework.http.HttpStatus;
  * it away without executing it. An instance does so for two reasons:
  *
  * <ul>
- *   <li>It is shutting down. The call returns to the same URL, where a load balancer may select another instance. If
- *       that does not help, the call goes to the <i>fallback</i> URL that the instance has named.
- *   <li>Another instance, the <i>holder</i>, has the transaction's branch. The call goes to the holder, and no further.
- *       Without a usable URL of the holder, the call searches for it through the load balancer.
+ *   <li>It is shutting down. The call is sent to the same URL again, where a load balancer may select another instance.
+ *       If that does not help, the call goes to the <i>fallback</i> URL that the instance has named.
+ *   <li>Another instance, the <i>holder</i>, has the transaction's branch. The call goes to the holder, whose response
+ *       is final. Without a usable URL of the holder, the call is sent to the same URL again, so that the load balancer
+ *       may select the holder.
  * </ul>
  *
  * <p>Successive calls of the methods may come from different threads.
@@ -34,12 +35,18 @@ final class Resend {
 
     private static final Logger LOG = LoggerFactory.getLogger(Resend.class);
 
-    /** The resends that follow each other without a pause, which is enough to pass a round-robin balancer. */
+    /**
+     * The number of resends without a pause during a shutdown, which is enough to make a round-robin load balancer
+     * select another instance. The last of them already goes to the fallback, if there is one.
+     */
     private static final int IMMEDIATE_RESENDS = 3;
 
     private static final int MAX_RESENDS_DURING_SHUTDOWN = 40;
 
-    /** These need no pause, because the called instance waits up to a second for a lock that the holder has. */
+    /**
+     * These resends need no pause, because an instance that is not the holder waits up to a second for the holder's
+     * database lock before it turns the call away.
+     */
     private static final int MAX_RESENDS_TO_FIND_HOLDER = 8;
 
     private static final Duration RESEND_PAUSE = Duration.ofMillis(250);
@@ -77,8 +84,9 @@ final class Resend {
     }
 
     /**
-     * Asks for the body of a response that may have turned the call away. Among conflicts, only the body tells whether
-     * the branch is elsewhere, or lost, which {@link TransactionCall#onProblem} handles.
+     * Decides whether the body of a response must be read, which is the case if the response may have turned the call
+     * away. With status 409, only the body tells whether another instance holds the branch or the branch is lost.
+     * {@link TransactionCall#onProblem} handles a lost branch.
      */
     ResponseHandling onResponse(int status, HttpHeaders headers) {
         resendHeader = Objects.requireNonNullElse(headers.getFirst(Headers.RESEND), "");
@@ -120,7 +128,10 @@ final class Resend {
     }
 
     /**
-     * The holder is null if a concurrent call has only just opened the branch, or if it must not be called directly.
+     * Sends the call to the holder, or to the same URL again if the holder's URL is not available.
+     *
+     * @param holder the holder's URL. It is null if the response names no usable one, as when a concurrent call has
+     *     only just opened the branch, or if the call {@linkplain #mayReceive must not go there}
      */
     private ErrorHandling onBranchElsewhere(@Nullable URI holder) {
         if (holder == null) {
@@ -132,7 +143,10 @@ final class Resend {
         return ErrorHandling.RESEND;
     }
 
-    /** Sends the request to the fallback of an instance that turned it away and has now exited. */
+    /**
+     * Handles a failure to connect, as when an instance that turned the call away has now exited. The call goes to the
+     * fallback that the instance has named, unless the call has already left its original URL.
+     */
     ErrorHandling onConnectFailure() {
         URI other = fallback;
         boolean alreadyRedirected = !uri.equals(original);

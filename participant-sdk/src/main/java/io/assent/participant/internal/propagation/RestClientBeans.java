@@ -25,7 +25,10 @@ import org.springframework.web.client.RestTemplate;
  */
 public final class RestClientBeans extends PhasedLifecycle implements BeanPostProcessor, Ordered {
 
-    /** Other implementations, such as mocks, are left alone. */
+    /**
+     * The common prefix of the class names of Spring's own client and builder. Other implementations, such as mocks,
+     * are left alone.
+     */
     private static final String SPRING_CLASSES = RestClient.class.getPackageName() + ".DefaultRestClient";
 
     private final Supplier<Propagator> propagator;
@@ -33,12 +36,13 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
 
     /** Creates the post-processor, which obtains the propagator at the first call in a transaction or a saga. */
     public RestClientBeans(Supplier<Propagator> propagator) {
-        super(Integer.MIN_VALUE);
+        super(Integer.MIN_VALUE); // The earliest lifecycle phase.
         this.propagator = propagator;
     }
 
     /**
-     * Even the lowest precedence runs before the unordered {@link StreamingRequests}, which must see the final client.
+     * Returns the lowest precedence. Spring still runs this post-processor before {@link StreamingRequests}, which is
+     * not {@code Ordered} and must see the final client.
      */
     @Override
     public int getOrder() {
@@ -83,11 +87,11 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
         }
     }
 
-    /** Returns whether it has changed the builder. */
+    /** Adds the warning or the bypass that the builder needs, and returns whether it has needed either. */
     private boolean adapt(RestClient.Builder builder, Source source) {
         List<ClientHttpRequestInterceptor> interceptors = new ArrayList<>();
-        // Reads from a clone, because this method creates the builder's list of interceptors, and even an empty list
-        // makes a client buffer its requests.
+        // Reads from a clone, because requestInterceptors() creates the builder's list of interceptors, and even an
+        // empty list makes a client buffer its requests.
         builder.clone().requestInterceptors(interceptors::addAll);
         boolean loadBalanced = LoadBalancerBypass.isNeededIn(interceptors);
         if (lacksPropagation(interceptors)) {

@@ -15,8 +15,8 @@ import org.springframework.http.HttpHeaders;
  * An outgoing request in a saga. It passes the events of the HTTP client to a {@link SagaCall}, which records for the
  * saga whether the request has taken effect.
  *
- * <p>The ID of a {@code SagaCall} depends on the request's body, so that a retry of the same request is recognized. It
- * is therefore created only when the encoded body is about to be written. This class is thread-safe.
+ * <p>The ID of a {@code SagaCall} depends on the request's body, so that a retry of the same request is recognized. The
+ * {@code SagaCall} is therefore created only when the encoded body is about to be written. This class is thread-safe.
  */
 final class SagaRequest extends OutgoingCall {
 
@@ -33,6 +33,7 @@ final class SagaRequest extends OutgoingCall {
     @Override
     void beforeSend(HttpHeaders headers, byte @Nullable [] body) {
         beforeSend(headers);
+        // Here, null means that the request has no body. To beforeWrite, it would mean a streamed body.
         beforeWrite(headers, body == null ? new byte[0] : body);
     }
 
@@ -40,7 +41,7 @@ final class SagaRequest extends OutgoingCall {
      * Creates the saga's call, and adds its headers. If a connector or a later filter writes the request again, that is
      * a retry, which ends the previous call.
      *
-     * @param body null if it is streamed, and cannot be compared with that of another request
+     * @param body the encoded body, or null if it is streamed and so cannot be compared with that of another request
      */
     synchronized void beforeWrite(HttpHeaders headers, byte @Nullable [] body) {
         close();
@@ -71,7 +72,7 @@ final class SagaRequest extends OutgoingCall {
         return sagaCall;
     }
 
-    /** Checks the headers with which the request has been sent, which later interceptors can change. */
+    /** Tells the saga's call if a later interceptor has replaced the header that identifies the saga or the call. */
     void afterSend(HttpHeaders headers) {
         boolean intact = headers.getOrEmpty(SagaContext.HEADER).stream().allMatch(saga.url()::equals)
                 && sagaCall().id().equals(headers.getFirst(SagaCall.HEADER));

@@ -23,7 +23,7 @@ import org.springframework.util.FastByteArrayOutputStream;
  */
 final class StreamingRequestFactory extends InterceptingClientHttpRequestFactory {
 
-    /** The client's own list, to which an application can still add. */
+    /** The client's own list, not a copy, because the application can still add interceptors to it. */
     private final List<ClientHttpRequestInterceptor> interceptors;
 
     StreamingRequestFactory(ClientHttpRequestFactory direct, List<ClientHttpRequestInterceptor> interceptors) {
@@ -37,6 +37,7 @@ final class StreamingRequestFactory extends InterceptingClientHttpRequestFactory
         if (interceptors.size() == 1
                 && interceptors.getFirst() instanceof PropagationInterceptor own
                 && !own.propagator().carriesContext(caller, uri)) {
+            // Even this request needs an OutgoingCall, which marks it if the caller's transaction or saga is not sent.
             OutgoingCall call = own.propagator().start(caller, method.name(), uri, HttpHeaders.EMPTY, null);
             return new DirectRequest(uri, method, direct, call);
         }
@@ -95,7 +96,8 @@ final class StreamingRequestFactory extends InterceptingClientHttpRequestFactory
             } else if (written.size() > 0) {
                 written.writeTo(request.getBody());
             }
-            // A plain call only adds its headers and examines the response. It needs no body, and never resends.
+            // Without a transaction or saga, the OutgoingCall only adds its headers and examines the response. It does
+            // not read the body and never resends the request, so an empty array replaces the body.
             return PropagationInterceptor.send(call, request, new byte[0], (same, unused) -> request.execute());
         }
     }

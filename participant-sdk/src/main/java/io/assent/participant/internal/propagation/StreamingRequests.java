@@ -13,7 +13,8 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.web.client.RestClient;
 
 /**
- * Keeps the {@link PropagationInterceptor} from buffering the body of a request that takes part in nothing.
+ * Lets a client with the {@link PropagationInterceptor} stream the body of a request that carries neither a transaction
+ * nor a saga.
  *
  * <p>Spring buffers every request of a client that has an interceptor, and offers no hook to decide this for one
  * request. This class therefore puts a {@link StreamingRequestFactory} into the private field in which a client caches
@@ -29,7 +30,8 @@ public final class StreamingRequests implements BeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        // Another implementation may be injected by its own type.
+        // Only Spring's own classes are adapted. The application may inject another implementation by its class, which
+        // a proxy of the interface would not match.
         if (!bean.getClass().getPackageName().equals(RestClient.class.getPackageName())) {
             return bean;
         }
@@ -39,7 +41,7 @@ public final class StreamingRequests implements BeanPostProcessor {
         return bean instanceof RestClient.Builder ? proxyFor(bean, RestClient.Builder.class) : bean;
     }
 
-    /** Returns whether this class has created the builder or the client as a proxy of Spring's own. */
+    /** Returns whether the bean is a proxy that this class has created around one of Spring's builders or clients. */
     static boolean isProxy(Object bean) {
         return Proxy.isProxyClass(bean.getClass())
                 && Proxy.getInvocationHandler(bean).getClass().getNestHost() == StreamingRequests.class;

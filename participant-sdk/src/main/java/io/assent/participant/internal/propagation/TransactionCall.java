@@ -30,16 +30,17 @@ import org.springframework.util.Assert;
 /**
  * An outgoing request in a transaction. It sends the transaction's headers, and <i>counts</i> the branches that the
  * response lists in {@code Assent-Branch}, which makes them part of the commit request. It aborts the transaction if
- * the application may have seen another result than the one that would commit. {@link Resend} decides whether a request
- * that has done no work is sent again.
+ * the result that the application has seen may differ from the work that would commit, as when a write times out.
+ * {@link Resend} decides whether a request that has done no work is sent again.
  *
  * <p>A response can also get lost unnoticed, as when the HTTP client follows a redirect. Two later checks catch that: a
  * branch votes NO if it has executed more calls than were counted (rule L8), and the coordinator rejects a commit that
  * omits an enlisted branch (rule L9).
  *
- * <p>The methods run one after another, though with a {@code WebClient} on different threads. Only its cancellation is
- * concurrent: it calls {@link #onFailure} and {@link #close} in any phase. The monitor orders it before or after the
- * whole of {@link #onResponse}.
+ * <p>The methods run one after another, though with a {@code WebClient} on different threads. Only the cancellation of
+ * a {@code WebClient} request is concurrent: it can call {@link #onFailure} and {@link #close} in any phase.
+ * {@code onFailure} and {@link #onResponse} are therefore synchronized, so that a cancellation never finds a response
+ * half counted.
  */
 final class TransactionCall extends OutgoingCall {
 
@@ -52,7 +53,7 @@ final class TransactionCall extends OutgoingCall {
         AWAITING_RESPONSE,
         /** The application has seen a failure. A response that still arrives counts as lost. */
         ABANDONED,
-        /** A response has arrived, and the transaction has counted no branch of it. */
+        /** A response has arrived, but none of its branches has been counted, for example because it lists none. */
         RESPONDED,
         /** The transaction has counted the response's branches, in which the call has only read or been undone. */
         COUNTED_BRANCHES,
@@ -70,8 +71,8 @@ final class TransactionCall extends OutgoingCall {
      *
      * @param path its {@link CallPath}
      * @param optional whether the transaction can continue if the call fails
-     * @param expectsHeader whether earlier responses on this path have named branches, as {@link WritingPaths}
-     *     remembers
+     * @param expectsHeader whether a successful response must have {@code Assent-Branch}, because an earlier write on
+     *     this path has named branches in it. {@link WritingPaths} remembers those paths
      */
     private record SentRequest(String path, boolean optional, boolean expectsHeader) {
         static final SentRequest NONE = new SentRequest("", false, false);
@@ -131,7 +132,7 @@ final class TransactionCall extends OutgoingCall {
         return resend.pause();
     }
 
-    /** Also begins the transaction if necessary. */
+    /** Adds the transaction's headers, and begins the transaction if necessary. */
     @Override
     void beforeSend(HttpHeaders headers) {
         Assert.state(!phase.isCounted(), "A call that has done work must not be sent again");
@@ -145,7 +146,8 @@ final class TransactionCall extends OutgoingCall {
     }
 
     /**
-     * Requires both headers. Without the second, the service may keep a failed call's work, such as a recorded decline.
+     * Returns whether the request has both {@code Assent-Optional} and {@code Assent-Undo}. The first alone is not
+     * enough, because the service may then keep a failed call's work, such as a recorded decline.
      */
     private static boolean isOptional(HttpHeaders headers) {
         return HeaderValues.TRUE.equals(headers.getFirst(Headers.OPTIONAL))
@@ -157,7 +159,11 @@ final class TransactionCall extends OutgoingCall {
         return context.isInitiated() || state.incoming().isRequired();
     }
 
-    /** Returns whether this service's work cannot commit without the response to this call. */
+    /**
+     * Returns whether this service's work cannot commit without the response to this call. That is true of a write,
+     * unless the application can continue without the response: a circuit breaker may give up on the call, the call is
+     * optional, or the transaction has declared its calls repeatable.
+     */
     private boolean needsResponse() {
         return mayWrite() && carried == null && !request.optional() && !state.repeatableCalls();
     }
@@ -194,7 +200,7 @@ final class TransactionCall extends OutgoingCall {
         return phase == Phase.COUNTED_WRITE ? this::onBodyFailure : null;
     }
 
-    /** The call is already counted, so its work would commit although the application has seen a failure. */
+    /** Aborts the transaction, because the counted write would commit although the application has seen a failure. */
     private void onBodyFailure() {
         abort(
                 AbortReason.Code.INITIATOR,
@@ -261,8 +267,9 @@ final class TransactionCall extends OutgoingCall {
     }
 
     /**
-     * Handles a response without {@code Assent-Branch}. After status 502 or 504, a gateway has lost the real response.
-     * A success on a path that used to have the header may mean that the request has lost its transaction on the way.
+     * Handles a response without {@code Assent-Branch}. Status 502 or 504 means that a gateway has lost the real
+     * response. A success aborts the transaction if the header is expected on this path, because the request may have
+     * lost its headers too, and the service may then have committed its work alone.
      */
     private ResponseHandling onMissingHeader(int status, HttpHeaders headers) {
         if (isRedirectOrError(status)) {
@@ -297,10 +304,11 @@ final class TransactionCall extends OutgoingCall {
     }
 
     /**
-     * Returns false if a circuit breaker has given up on the call, whose work must then not commit.
+     * Offers the response to the circuit breaker that runs this call, if there is one.
      *
      * @param writtenHost the host if the call has succeeded with a write, or null. If it is set, the transaction aborts
      *     when the circuit breaker gives up later
+     * @return false if the circuit breaker has already given up on the call, whose work must then not commit
      */
     private boolean offerToCircuitBreaker(@Nullable String writtenHost) {
         return carried == null || carried.accepts(writtenHost);
@@ -334,7 +342,8 @@ final class TransactionCall extends OutgoingCall {
         state.answered(host, header.members());
         abortIfStatusContradictsUndo(header, status);
         rememberPath(header);
-        // A write is never confirmed as unchanged, because after a redirect its response can be that of a query.
+        // The service can confirm that the call has neither made nor read changes. That is trusted only for a safe
+        // method such as GET, because after a redirect the response to a write can be that of a query.
         if (header.unchanged() && !mayWrite()) {
             int reports = header.members().stream().mapToInt(BranchMember::seen).sum();
             state.outgoing().confirmUnchanged(reports);
@@ -359,8 +368,9 @@ final class TransactionCall extends OutgoingCall {
     }
 
     /**
-     * The application learns from the status whether the work of an optional call exists. The transaction must not
-     * commit work that it believes to be undone, or miss work that it believes to exist.
+     * Aborts the transaction if the status of an optional call misleads the application, which learns only from that
+     * status whether the call's work exists. After an error status the work must have been undone, and after any other
+     * status it must still exist.
      */
     private void abortIfStatusContradictsUndo(BranchField.Answer header, int status) {
         boolean failed = HttpStatusCode.valueOf(status).isError();
@@ -382,7 +392,10 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    /** Only the initiator adds the remedy, so that a reason which passes through several services has it once. */
+    /**
+     * Adds to the reason for a NO vote how to continue after a failed call. Only the initiator adds this remedy, so
+     * that a reason which passes through several services has it once.
+     */
     private AbortReason withRemedy(AbortReason refusal) {
         return refusal.code() == AbortReason.Code.VOTE_NO && context.isInitiated()
                 ? new AbortReason(
@@ -397,7 +410,10 @@ final class TransactionCall extends OutgoingCall {
         return named != null && !named.equals(context.idIfBegun().orElseThrow().toString());
     }
 
-    /** Aborts the transaction if the application would believe in a write that has not happened. */
+    /**
+     * Handles a response that a cache or a gateway has replayed from another transaction. This transaction aborts if
+     * the application would believe in a write that has not happened.
+     */
     private void onReplayedResponse(BranchField.Answer header) {
         if (mayWrite() && (reportsWork(header) || request.expectsHeader())) {
             abort(
@@ -411,8 +427,8 @@ final class TransactionCall extends OutgoingCall {
     }
 
     /**
-     * Decides whether later responses on this path must have the header. That can be expected only of a service that
-     * ends its list with the marker {@code end}, because others omit the header if a call uses no branch.
+     * Decides whether later responses on this path must have {@code Assent-Branch}. Only a service that ends its list
+     * with the marker {@code end} sends that header in every response. Others omit it if a call uses no branch.
      */
     private void rememberPath(BranchField.Answer header) {
         if (!header.ended()) {

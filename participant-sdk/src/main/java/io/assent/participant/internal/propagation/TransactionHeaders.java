@@ -30,7 +30,7 @@ final class TransactionHeaders {
     /**
      * Describes the transaction and its known branches. This begins the transaction if necessary.
      *
-     * @throws TransactionTimedOutException if its time is up, so that the request must not be sent
+     * @throws TransactionTimedOutException if the transaction has timed out. The request must then not be sent
      */
     void describeTransaction(HttpHeaders headers) {
         TransactionId transaction = context.idIfBegun().orElseGet(context::id);
@@ -49,16 +49,17 @@ final class TransactionHeaders {
         headers.set(Headers.TIMEOUT, left.toString());
         boolean mayVoteInResponse = context.protocol().allowsShortcuts() && propagator.acceptsVotes();
         if (!mayVoteInResponse) {
-            headers.remove(Headers.PREPARE);
+            headers.remove(Headers.PREPARE); // The application may have set it, with LastCall, to ask for that vote.
         }
-        headers.set(Headers.RESEND, HeaderValues.TRUE);
+        headers.set(Headers.RESEND, HeaderValues.TRUE); // Lets an instance that is shutting down ask for a resend.
         setOrRemove(headers, Headers.BRANCHES, knownBranches());
         setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(state.waiting()));
     }
 
     /**
-     * Lists all known branches, because the called service may pass the transaction on to any of them. If that list
-     * exceeds its limit, it is written as empty, and only this host's branches are sent.
+     * Lists all known branches, because the called service may pass the transaction on to any of their services. If
+     * that list is too long, {@link BranchField#writeLive} returns the empty string, and only the called host's
+     * branches are listed.
      */
     private String knownBranches() {
         String all = BranchField.writeLive(state.live());
@@ -68,11 +69,12 @@ final class TransactionHeaders {
     /**
      * Says what the caller expects of the response.
      *
-     * @param required whether the transaction cannot commit without it. The called service may then enlist its branch
-     *     while it works, instead of afterwards
+     * @param required whether the transaction cannot commit without the response. The called service may then enlist
+     *     its branch while it works, instead of afterwards
      */
     void describeExpectations(HttpHeaders headers, boolean required) {
-        // Asks for Assent-Branch with an end marker in every response. Earlier releases expect this value.
+        // The presence of this header asks for Assent-Branch, with an end marker, in every response. The value matters
+        // only to earlier releases, which expect this one.
         headers.set(Headers.PATH, "unproven");
         setOrRemove(headers, Headers.REQUIRED, required ? HeaderValues.TRUE : "");
     }

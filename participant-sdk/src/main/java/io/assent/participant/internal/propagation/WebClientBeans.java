@@ -13,10 +13,14 @@ import org.springframework.web.reactive.function.client.ExchangeFunction;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
 
-/** Adapts the application's {@code WebClient} and {@code WebClient.Builder} beans, as {@link RestClientBeans} describes. */
+/**
+ * Post-processes the application's {@code WebClient} and {@code WebClient.Builder} beans, as {@link RestClientBeans}
+ * does for blocking clients. A bean without the {@link WebClientPropagation} filter receives a filter that warns about
+ * its calls. A bean with both {@code WebClientPropagation} and a load balancer receives a {@link LoadBalancerBypass}.
+ */
 public record WebClientBeans(Supplier<Propagator> propagator) implements BeanPostProcessor {
 
-    /** Other implementations, such as mocks, are left alone. */
+    /** The prefix of the names of Spring's client and builder classes. Other classes, such as mocks, are left alone. */
     private static final String SPRING_CLASSES = WebClient.class.getPackageName() + ".DefaultWebClient";
 
     private record WarningFilter(UncustomizedClient client) implements ExchangeFilterFunction {
@@ -51,17 +55,17 @@ public record WebClientBeans(Supplier<Propagator> propagator) implements BeanPos
         return bean;
     }
 
-    /** Returns whether it has changed the filters. */
+    /** Adds the bypass or the warning filter if one is needed, and returns whether the list has changed. */
     private boolean adapt(List<ExchangeFilterFunction> filters, Source source) {
-        boolean balanced = LoadBalancerBypass.isNeededIn(filters);
+        boolean loadBalanced = LoadBalancerBypass.isNeededIn(filters);
         if (filters.stream().anyMatch(WebClientPropagation.class::isInstance)) {
             LoadBalancerBypass.addTo(filters, WebClientBeans::withBypass);
-            return balanced;
+            return loadBalanced; // Without a load balancer, addTo has changed nothing.
         }
         if (filters.stream().anyMatch(WarningFilter.class::isInstance)) {
             return false; // The client has inherited the warning of a builder bean.
         }
-        filters.addFirst(new WarningFilter(new UncustomizedClient(propagator, source, balanced)));
+        filters.addFirst(new WarningFilter(new UncustomizedClient(propagator, source, loadBalanced)));
         return true;
     }
 

@@ -29,11 +29,12 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Propagates the current transaction and saga in calls of a {@code WebClient}. It only adapts that client to an {@link
- * OutgoingCall}, which has the rules.
+ * Propagates the current transaction and saga in calls of a {@code WebClient}. This class only adapts that client to an
+ * {@link OutgoingCall}, which decides what to send and how to handle the response.
  *
- * <p>Later calls of a reactive chain start on an event loop, whose thread has neither. A Reactor hook therefore copies
- * both from the subscribing thread into the subscription's context, as Spring Security does for the authentication.
+ * <p>Later calls of a reactive chain start on an event loop, whose thread has neither the transaction nor the saga. A
+ * Reactor hook therefore copies both from the subscribing thread into the subscription's context, as Spring Security
+ * does for the authentication.
  */
 public final class WebClientPropagation implements ExchangeFilterFunction, AutoCloseable {
 
@@ -102,7 +103,7 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         return transaction != null && transaction.idIfBegun().isEmpty() && Schedulers.isInNonBlockingThread();
     }
 
-    /** Sends the request, and again for as long as the call asks for it. */
+    /** Sends the request, and sends it again for as long as the {@link OutgoingCall} requests a resend. */
     private static Mono<ClientResponse> send(OutgoingCall call, ClientRequest request, ExchangeFunction next) {
         Mono<ClientResponse> again = Mono.defer(() -> send(call, request, next).delaySubscription(call.pause()));
         return sendOnce(call, request, next)
@@ -112,23 +113,23 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
     /** Emits the response for the application, or an empty value to send the request again. */
     private static Mono<Optional<ClientResponse>> sendOnce(
             OutgoingCall call, ClientRequest request, ExchangeFunction next) {
-        return Mono.defer(() -> next.exchange(prepare(call, request)))
+        return Mono.defer(() -> next.exchange(requestToSend(call, request)))
                 .flatMap(response -> receive(call, request, response))
                 .onErrorResume(
                         failure -> call.onFailure(failure) == ErrorHandling.RESEND,
                         failure -> Mono.just(Optional.empty()));
     }
 
-    private static ClientRequest prepare(OutgoingCall call, ClientRequest request) {
-        ClientRequest.Builder prepared = ClientRequest.from(request)
+    private static ClientRequest requestToSend(OutgoingCall call, ClientRequest request) {
+        ClientRequest.Builder outgoing = ClientRequest.from(request)
                 .url(call.uri())
                 .headers(call::beforeSend)
                 .attributes(attributes -> LoadBalancerBypass.markIfRedirected(call, attributes));
         if (call instanceof SagaRequest saga) {
-            prepared.body(
+            outgoing.body(
                     (message, context) -> request.body().insert(new ObservedClientRequest(message, saga), context));
         }
-        return prepared.build();
+        return outgoing.build();
     }
 
     /** Emits the response for the application, or an empty value to send the request again. */
@@ -172,15 +173,16 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
     }
 
     /**
-     * A cancellation is a failure only before the first buffer, because Spring skips a body by cancelling after that.
+     * Runs the action if the body fails, or is cancelled before its first buffer. A later cancellation is not a
+     * failure, because Spring skips a body by cancelling it after the first buffer.
      */
     private static Flux<DataBuffer> reportingFailure(Flux<DataBuffer> body, Runnable onFailure) {
-        AtomicBoolean mayCancel = new AtomicBoolean();
-        return body.doOnNext(buffer -> mayCancel.set(true))
+        AtomicBoolean cancelIsHarmless = new AtomicBoolean();
+        return body.doOnNext(buffer -> cancelIsHarmless.set(true))
                 .doOnError(failure -> onFailure.run())
-                .doOnComplete(() -> mayCancel.set(true))
+                .doOnComplete(() -> cancelIsHarmless.set(true))
                 .doOnCancel(() -> {
-                    if (!mayCancel.get()) {
+                    if (!cancelIsHarmless.get()) {
                         onFailure.run();
                     }
                 });

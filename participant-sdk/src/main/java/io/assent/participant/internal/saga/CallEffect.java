@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 enum CallEffect {
 
     /**
-     * A step is in effect, in this service or in one that it called. Without a receipt, only a call to a service without
-     * the SDK has succeeded.
+     * A step is in effect, in this service or in one that it called. If the header has no
+     * {@linkplain StepReceipts receipt}, this effect may only mean that a call has succeeded, such as one to a service
+     * without the SDK.
      */
     APPLIED,
 
@@ -24,10 +25,16 @@ enum CallEffect {
     /** The last step has failed, or an exception handler has responded with a successful status. */
     FAILED,
 
-    /** A step may be in effect although its caller has seen no success. */
+    /**
+     * A step may be in effect although its caller has seen no success. The saga must then be cancelled, unless a retry
+     * resolves the {@link Doubt}.
+     */
     UNCERTAIN,
 
-    /** A call may have had an effect that its caller has not seen, but is not known to have reached a step. */
+    /**
+     * A call may have had an effect that its caller has not seen. Unlike with {@link #UNCERTAIN}, the call is not known
+     * to have reached a step.
+     */
     UNCONFIRMED;
 
     /** Returns the value of the header, which also lists the {@link StepReceipts}. */

@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A service handles a request by starting a nested saga, whose step books a room.
  *   <li>The response is lost, and the caller retries the request.
- *   <li>The service starts another nested saga. The step has no row in that saga, and would book a second room.
+ *   <li>The service starts another nested saga. The step has not run in that saga, and would book a second room.
  * </ol>
  *
  * <p>The calls in such a nested saga therefore get <i>lasting</i> IDs, which are unique within the top-level saga and
  * the same in each retry of the request. A step with a lasting ID can find the {@link
  * io.assent.protocol.saga.EquivalentStep} of an earlier attempt, and return its result.
+ *
+ * <p>A call that fails <i>releases</i> its ID. The next equal call then gets the same ID, and so counts as a retry.
  */
 abstract class CallIds {
 
@@ -32,12 +34,18 @@ abstract class CallIds {
         return new NeverLasting("");
     }
 
-    /** Returns the IDs for a request in a saga, whose caller has sent the ID of the call and the initiator's token. */
+    /**
+     * Returns the IDs for a request in a saga whose caller has sent both a call ID and the initiator's
+     * {@linkplain StepReceipts token}.
+     */
     static CallIds ofRequest(String sagaId, String callId) {
         return new InRequest(sagaId, callId);
     }
 
-    /** Returns the IDs for any other request. Different requests can share its description, so no ID is lasting. */
+    /**
+     * Returns the IDs for any other request. Its description may be only its HTTP method and path, which different
+     * requests can share, so no ID is lasting.
+     */
     static CallIds ofRequestWithoutToken(String description) {
         return new NeverLasting(CallIdAllocator.digest(description));
     }
@@ -52,8 +60,11 @@ abstract class CallIds {
     abstract CallIds nest();
 
     /**
-     * Passes the IDs of a cancelled nested saga on to the next one. In a retry of the request, the first nested saga
-     * may succeed, and its calls must have the same IDs as those of the one that has succeeded here.
+     * Releases the IDs of a cancelled nested saga, so that the next nested saga reuses them.
+     *
+     * <p>Suppose that a request's first nested saga is cancelled and its second succeeds. In a retry of the request,
+     * the first may succeed. Its calls must then have the IDs that the second used before, or their steps would run
+     * twice.
      */
     void releaseAll() {
         // Only an InNestedSaga shares its allocator with later nested sagas.
@@ -186,8 +197,8 @@ abstract class CallIds {
         }
 
         /**
-         * Returns an ID that is released at most once. Both a failed call and its cancelled saga release it, and the
-         * second release must not take it from a later call.
+         * Returns a lasting ID, which is released at most once. Both a failed call and its cancelled saga release the
+         * ID, and the second release must not take it from a later call.
          */
         AssignedId lastingId(String call) {
             AssignedId assigned = ordinaryId(call);

@@ -19,8 +19,8 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /**
- * Checks at startup that the SDK's advice surrounds all the work of a saga, step or compensation method. A step that ran
- * without it, for example, would commit without joining the saga, and nothing would compensate it.
+ * Checks at startup that the SDK's advice surrounds all the work of a saga, step or compensation method. A step that
+ * ran without it, for example, would commit without joining the saga, and nothing would compensate it.
  */
 final class InterceptionChecks {
 
@@ -32,8 +32,8 @@ final class InterceptionChecks {
     /**
      * Checks that Spring can intercept the method, and that its work is done when it returns.
      *
-     * @param onlySaga whether it is neither a step nor a compensation. It may then be {@link Async}, because the saga
-     *     starts and ends on the executor's thread.
+     * @param onlySaga whether the method is a saga method that is neither a step nor a compensation. Such a method may
+     *     be {@link Async}, because its saga then starts and ends on the executor's thread.
      */
     static void requireAdvisable(BeanMethod source, boolean onlySaga) {
         Method method = source.method();
@@ -63,24 +63,24 @@ final class InterceptionChecks {
     }
 
     /**
-     * Checks that the bean does not call the method on itself, which would bypass its proxy. It reads the bytecode of the
-     * bean's class, its superclasses, their inner classes, and the default methods of its interfaces.
+     * Checks that the bean does not call the method on itself, which would bypass its proxy. The check reads the
+     * bytecode of the bean's class, its superclasses, their inner classes, and the default methods of its interfaces.
      */
     static void rejectSelfInvocation(BeanMethod source) {
         String signature = source.method().getName() + Type.getMethodDescriptor(source.method());
         Set<String> owners = new HashSet<>();
-        List<Class<?>> callers = new ArrayList<>();
+        List<Class<?>> callingClasses = new ArrayList<>();
         for (Class<?> type = source.type(); type != null && type != Object.class; type = type.getSuperclass()) {
             owners.add(Type.getInternalName(type));
-            callers.add(type);
-            callers.addAll(innerClassesOf(type));
+            callingClasses.add(type);
+            callingClasses.addAll(innerClassesOf(type));
         }
         Consumer<String> reject = caller -> {
             throw source.unusable(
                     "is called by " + caller + " of its own class, and such a call bypasses the annotation",
                     "Move the method or its caller to another bean.");
         };
-        callers.forEach(caller -> findCalls(caller, owners, signature, reject));
+        callingClasses.forEach(caller -> findCalls(caller, owners, signature, reject));
         for (Class<?> contract : ClassUtils.getAllInterfacesForClassAsSet(source.type())) {
             findCalls(contract, Set.of(Type.getInternalName(contract)), signature, reject);
         }
@@ -92,14 +92,22 @@ final class InterceptionChecks {
                 .toList();
     }
 
-    /** Reports each method of the type that calls or refers to the method with this signature in one of the owners. */
+    /**
+     * Reports each method of the type that calls the target method, or has a method reference to it.
+     *
+     * @param owners the JVM's internal names of the types through which a call counts
+     * @param signature the name and descriptor of the target method
+     * @param found receives the name of each such method
+     */
     private static void findCalls(Class<?> type, Set<String> owners, String signature, Consumer<String> found) {
-        Bytecode.read(Type.getInternalName(type), type.getClassLoader(), (access, calling) -> {
-            if ((access & Opcodes.ACC_BRIDGE) != 0 || calling.equals(signature)) {
-                return null; // A bridge or an override is already behind the proxy.
+        Bytecode.read(Type.getInternalName(type), type.getClassLoader(), (access, callingMethod) -> {
+            // Null skips the method. A bridge or an override only forwards a call that has already passed the proxy.
+            if ((access & Opcodes.ACC_BRIDGE) != 0 || callingMethod.equals(signature)) {
+                return null;
             }
-            // A static method has no "this". Kotlin, however, passes it to the static method of a lambda.
-            if ((access & Opcodes.ACC_STATIC) != 0 && !calling.contains("$lambda")) {
+            // A static method has no "this" to call. The exception is a Kotlin lambda, whose static method receives
+            // "this" as an argument.
+            if ((access & Opcodes.ACC_STATIC) != 0 && !callingMethod.contains("$lambda")) {
                 return null;
             }
             return new Bytecode.CallVisitor() {
@@ -107,7 +115,7 @@ final class InterceptionChecks {
                 public void visitMethodInsn(
                         int opcode, String owner, String name, String descriptor, boolean onInterface) {
                     if (owners.contains(owner) && signature.equals(name + descriptor)) {
-                        found.accept(calling.substring(0, calling.indexOf('(')));
+                        found.accept(callingMethod.substring(0, callingMethod.indexOf('(')));
                     }
                 }
             };

@@ -20,14 +20,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * One call of a saga with an idempotency key. {@link SagaKeyResolver} finds the saga, and the call's work then runs in it
- * as one <i>execution</i>. Earlier executions may have run in the same saga, or may still be running. This class passes
- * itself to a {@link SagaScope}, in order to replace the way in which the scope starts and ends its saga.
+ * One call of a saga with an idempotency key. {@link SagaKeyResolver} finds the saga, and the call's work then runs in
+ * it as one <i>execution</i>. Earlier executions may have run in the same saga, or may still be running. This class
+ * passes itself to a {@link SagaScope}, in order to replace the way in which the scope starts and ends its saga.
  *
- * <p>Nothing is replayed. The work simply runs again, and each finished step returns its stored result and its receipt.
- * All executions derive the same token from the saga and close strictly, so a saga closes only if one execution has
- * seen every step of all of them (rule S19). If the executions differ, the saga is cancelled, and the next call starts
- * a new one. Confined to the calling thread.
+ * <p>Nothing is replayed. The work simply runs again, and each finished step returns its stored result and its
+ * {@linkplain StepReceipts receipt}. All executions mark their steps with the same token, which they derive from the
+ * saga. They also close <i>strictly</i>: the coordinator demands a receipt for every step. A saga therefore closes only
+ * if one execution has seen every step of all executions (rule S19). If the executions differ, the saga is cancelled,
+ * and the next call starts a new one.
+ *
+ * <p>An instance is confined to the calling thread.
  */
 final class KeyedSaga implements SagaLifecycle {
 
@@ -36,10 +39,12 @@ final class KeyedSaga implements SagaLifecycle {
     private final LraClient client;
     private final SagaDefinition definition;
 
-    /** Null unless this call has begun an execution. */
+    /**
+     * Makes other calls with the key wait before they resume the saga. Null unless this call has begun an execution.
+     */
     private SagaKeys.@Nullable Lease lease;
 
-    /** Whether the request to close or cancel the saga has had an unknown outcome, so that it may still be active. */
+    /** Whether the saga may still be active, because the request to close or cancel it has an unknown outcome. */
     private boolean mayBeActive;
 
     /**
@@ -48,7 +53,7 @@ final class KeyedSaga implements SagaLifecycle {
      */
     private @Nullable SagaContext closedByAnother;
 
-    /** How a call ends if another one has closed the key's saga. The result of that call is not stored. */
+    /** How a call ends if another call has closed the key's saga. The other call's result is not stored. */
     enum IfAlreadyClosed {
 
         /** Throws {@link SagaAlreadyClosedException}, because the caller expects a result. */
@@ -58,7 +63,10 @@ final class KeyedSaga implements SagaLifecycle {
         RETURN_NULL
     }
 
-    /** Leaves the scope before it runs the work. {@link #runInScope} catches it, so the application never sees it. */
+    /**
+     * Thrown by {@link #begin} so that the {@link SagaScope} does not run the work. {@link #runInScope} catches it, so
+     * the application never sees it.
+     */
     private static final class SkipWork extends RuntimeException {
 
         SkipWork() {
@@ -78,8 +86,8 @@ final class KeyedSaga implements SagaLifecycle {
 
     /**
      * Runs the work in the key's saga, and returns its result. If another call has closed that saga, before or during
-     * this one, the operation has succeeded there. This call then ends as {@code ifClosed} says, even if its own work
-     * has failed.
+     * this call, the operation has already succeeded. This call then ends as {@code ifClosed} says, even if its own
+     * work has failed.
      */
     <T extends @Nullable Object, E extends Throwable> @Nullable T run(
             SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError, IfAlreadyClosed ifClosed) throws E {
@@ -136,7 +144,8 @@ final class KeyedSaga implements SagaLifecycle {
     }
 
     /**
-     * Finds or starts the key's saga, and begins an execution in it. The arguments repeat values of the definition.
+     * Finds or starts the key's saga, and begins an execution in it. The scope takes the arguments from the same
+     * {@link #definition} that this object has.
      *
      * @throws SkipWork if another call has closed that saga
      */
@@ -214,8 +223,9 @@ final class KeyedSaga implements SagaLifecycle {
         try {
             request.run();
         } catch (SagaEndedException closed) {
-            // A cancellation has found the saga closed. That is a success only if another execution can have closed it.
-            // Otherwise a participant has closed it early, and the later steps are missing.
+            // The request tried to cancel the saga, but found it closed. That counts as a success only if the saga has
+            // had another execution, which may have closed it. If this is the only execution, a participant has closed
+            // the saga early, and the later steps are missing.
             boolean onlyExecution = lease != null && !lease.hasOtherExecutions();
             if (onlyExecution) {
                 throw closed;

@@ -29,9 +29,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * The SDK's {@link Sagas} bean, which starts and ends sagas for the application. It closes a saga only if the application
- * has seen the result of every step, and otherwise cancels it. The package comment explains the doubts and receipts on
- * which that decision rests. {@link LraRequests} sends the requests, which follow the MicroProfile LRA protocol.
+ * The SDK's {@link Sagas} bean, which starts and ends sagas for the application. {@link LraRequests} sends the
+ * requests, which follow the MicroProfile LRA protocol.
+ *
+ * <p>This class closes a saga only if the application has seen the result of every step, and otherwise cancels it. Two
+ * kinds of evidence reveal a <i>hidden step</i>, whose result the application has not seen. A {@link Doubt} records a
+ * call whose effect may differ from its result, as after a timeout. A {@linkplain StepReceipts receipt} returns with
+ * the result of each step, so that a coordinator can detect a missing one. The package comment explains both.
  */
 public final class LraClient implements Sagas, SagaLifecycle {
 
@@ -52,7 +56,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
     /**
      * Creates the client of an application.
      *
-     * @param keys is first called when a saga has an idempotency key
+     * @param keys supplies the {@link SagaKeys} lazily. It is not called until a saga has an idempotency key
      */
     public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions, Supplier<SagaKeys> keys) {
         this.requests = new LraRequests(requests);
@@ -115,7 +119,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
         }
         rejectUnpropagatedRequest(name);
         if (!SagaBinding.isSuspended()) {
-            // The saga is independent of any enclosing method, which may watch for such work.
+            // BoundaryFilter warns about this independent saga if the request's caller has an unsent transaction.
             WriteWatch.report("starts its own saga");
         }
     }
@@ -126,8 +130,8 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     /**
-     * Returns whether this thread serves a request whose caller has a saga, but has not sent it. The thread's work would
-     * then survive the cancellation of that saga.
+     * Returns whether this thread serves a request from a service that runs a saga, but has not propagated that saga
+     * with the request. The thread's work would then survive the cancellation of that saga.
      */
     static boolean hasCallerWithUnsentSaga() {
         return !SagaBinding.isSuspended() && SagaCall.UNPROPAGATED.equals(CurrentRequest.header(SagaCall.HEADER));
@@ -143,7 +147,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // A call that expects a result receives that of the work, or an exception.
+    @SuppressWarnings("NullAway") // With THROW, the result is null only if the work has returned null.
     public <T extends @Nullable Object> T execute(SagaDefinition definition, Supplier<T> work) {
         return execute(definition, work, IfAlreadyClosed.THROW);
     }
@@ -168,7 +172,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
 
     @Override
     public <T extends @Nullable Object> T attempt(Supplier<T> work) {
-        // The parent's timeout applies.
+        // The nested saga gets the longest possible timeout, so that only its parent's timeout limits it.
         return new SagaScope("Sagas.attempt", null, MAX_TIMEOUT, SagaPropagation.MANDATORY)
                 .<T, RuntimeException>run(this, work::get, SagaScope.failsOnlyByThrowing());
     }
@@ -194,8 +198,11 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     /**
-     * Returns the reason to cancel a saga after a {@link #call}, if there is one. Any doubt suffices, because the saga
-     * stays open, and a request that has timed out could still add a step. Otherwise a coordinator checks the receipts.
+     * Returns the reason to cancel a saga after a {@link #call}, if there is one.
+     *
+     * <p>If the work has no doubts, a coordinator checks its receipts. If it has any, even one that is not {@linkplain
+     * Doubt#certain certain}, the saga must be cancelled. It would otherwise stay open, and a request that has timed
+     * out could add a step after the check.
      */
     private Optional<Doubt> findDoubt(SagaContext saga, SagaWork work) {
         Map<String, String> receipts = work.receipts().asHeader();
@@ -228,11 +235,16 @@ public final class LraClient implements Sagas, SagaLifecycle {
         if (doubts.isEmpty()) {
             closeOrThrow(saga, doubts, () -> requests.close(saga, receipts));
         } else {
-            // A call in doubt may have reached any participant, including one that has no receipts.
+            // A call in doubt may have reached any participant, even one that returns no receipts. A strict close
+            // checks all participants, not only this initiator's steps (rule S15).
             closeOrThrow(saga, doubts, () -> requests.closeStrictly(saga, receipts));
         }
     }
 
+    /**
+     * Sends a close request. If a coordinator leaves the saga open because of its receipts, cancels the saga and throws.
+     * The cancellation re-enters {@link #end}, whose outer call then ends with that exception.
+     */
     private void closeOrThrow(SagaContext saga, List<Doubt> doubts, Supplier<CloseResult> request) {
         closeWith(saga, () -> cancelUnlessEnded(saga, request.get(), doubts));
     }
@@ -261,8 +273,12 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     /**
-     * Cancels a saga whose doubt no coordinator has checked, and throws. It returns only if the saga has closed after
-     * all, because an earlier attempt of the request has reached a coordinator that has the check.
+     * Cancels a saga after a strict close that no coordinator has checked, and throws.
+     *
+     * <p>This method returns only if the cancellation finds the saga closed. An earlier attempt of the close request
+     * has then reached a coordinator that supports the check.
+     *
+     * @param reason the start of a clause, such as "the coordinator is too old to check"
      */
     private SagaStatus cancelUnchecked(SagaContext saga, Doubt doubt, String reason) {
         SagaCancelledException cancelled;
@@ -295,7 +311,10 @@ public final class LraClient implements Sagas, SagaLifecycle {
         return doubt.toException(saga);
     }
 
-    /** Cancels a saga after a failure, also on an interrupted thread. If that fails too, the failure suppresses it. */
+    /**
+     * Cancels a saga after a failure, even on an interrupted thread. An exception from the cancellation is logged, and
+     * added to {@code failure} as a suppressed exception.
+     */
     static void cancelQuietly(Runnable cancellation, SagaContext saga, Throwable failure) {
         Interrupts.postponed(() -> {
             try {
@@ -343,7 +362,8 @@ public final class LraClient implements Sagas, SagaLifecycle {
      * of a nested saga, and the thread's persistence contexts.
      *
      * @param operation "close" or "cancel"
-     * @param request if it finds that the saga must not close, it calls this method again to cancel it, and throws
+     * @param request sends the request and returns the saga's status. If a close request leaves the saga open, this
+     *     supplier cancels the saga, through a nested call of this method, and throws
      */
     private SagaStatus end(SagaContext saga, String operation, Supplier<SagaStatus> request) {
         observer.beforeEnd(saga);
@@ -366,7 +386,10 @@ public final class LraClient implements Sagas, SagaLifecycle {
         return status;
     }
 
-    /** Keeps a later write of an entity that was loaded before a compensation from reverting that compensation. */
+    /**
+     * Detaches or reloads the thread's entities if the saga is cancelled. An entity that was loaded before a
+     * compensation is outdated, and writing it would revert that compensation.
+     */
     private void updateEntities(SagaStatus status) {
         if (status == SagaStatus.CANCELLING) {
             sessions.clear(); // Compensations are still running, so reloaded entities would become outdated too.
@@ -376,8 +399,9 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     /**
-     * Gives the parent a doubt, which remains if the request fails. The application could otherwise catch that failure,
-     * and close the parent without knowing whether the steps of the nested saga are in effect.
+     * Adds a doubt to the parent, which remains if the request to end the nested saga fails. Without the doubt, the
+     * application could catch that failure, and close the parent without knowing whether the steps of the nested saga
+     * are in effect.
      */
     private static void beforeNestedSagaEnds(SagaContext parent, SagaContext nested, String operation) {
         SagaWork work = SagaWork.of(parent);
@@ -388,10 +412,12 @@ public final class LraClient implements Sagas, SagaLifecycle {
     private static void afterNestedSagaEnded(SagaContext parent, SagaContext nested, SagaStatus status) {
         SagaWork work = SagaWork.of(parent);
         if (status.isClosed()) {
+            // The caller must learn that a retry of this request would run the nested saga's steps again.
             work.add(CallEffect.NESTED);
             List<String> receipts = SagaWork.of(nested).receipts().all();
             Success success = receipts.isEmpty() ? Success.WITHOUT_RECEIPT : Success.WITH_RECEIPT;
-            Runnable onLoss = () -> {}; // No later nested saga has the same ID, so none counts as a retry.
+            // If the result is lost, there is no retry to allow for, because no later nested saga has the same ID.
+            Runnable onLoss = () -> {};
             TrackedCall.addSuccess(parent, nested.id(), Subject.nestedSaga(nested), success, onLoss);
             work.receipts().addAll(receipts);
         } else {
@@ -400,7 +426,10 @@ public final class LraClient implements Sagas, SagaLifecycle {
         }
     }
 
-    /** Returns the thread's context if the saga is nested in it. The URL of a nested saga contains that of its parent. */
+    /**
+     * Returns the thread's current saga if the given saga is nested in it, or else null. The URL of a nested saga
+     * contains the ID of its parent.
+     */
     private static @Nullable SagaContext parentOf(SagaContext saga) {
         SagaContext current = SagaContext.current();
         if (current == null || current.id().equals(saga.id())) {

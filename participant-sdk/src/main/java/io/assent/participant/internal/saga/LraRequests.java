@@ -33,10 +33,14 @@ import org.springframework.http.HttpStatusCode;
  * Sends the requests about sagas to the coordinators, and translates the responses into results and exceptions. The
  * routes are those of MicroProfile LRA (Long Running Actions), with Assent's extensions. This class has no state, and
  * leaves all decisions about a saga to its callers.
+ *
+ * <p>A <i>receipt</i> is a value in a step's response, with which the initiator shows that it has received the step's
+ * result. A step for which the initiator presents no receipt is <i>hidden</i>: it may be in effect without the
+ * application knowing. The parameters named {@code receipts} are the request headers that present the receipts.
  */
 record LraRequests(TextRequests requests) {
 
-    /** Starts a coordinator's response about a saga that it has deleted. */
+    /** The beginning of the body with which a coordinator reports a saga as unknown, as after deleting it. */
     private static final String FORGOTTEN = "The saga is unknown.";
 
     /** The response to a close request. */
@@ -51,7 +55,10 @@ record LraRequests(TextRequests requests) {
     /** The saga stays active, because a failed run has left this duplicate of a step (rule S17). */
     record SurplusStep(RefusedParticipant participant) implements CloseResult {}
 
-    /** A strict close has had no effect, because the coordinator is too old for it, or a proxy has responded. */
+    /**
+     * A {@linkplain LraRequests#closeStrictly strict close} has had no effect, because the coordinator is too old for
+     * it, or a proxy has responded.
+     */
     record Unchecked(String reason) implements CloseResult {}
 
     /** Returns how long a request is retried. */
@@ -80,10 +87,12 @@ record LraRequests(TextRequests requests) {
     }
 
     /**
-     * Registers the callbacks of a step, and returns its equivalents in other nested sagas.
+     * Registers the callbacks of a step. Returns the steps that other attempts of the same call have run in other
+     * nested sagas.
      *
-     * @param link the URL below which the step's callbacks are
-     * @param data the step's new participant data, or the empty string to keep it
+     * @param link the base URL of the step's callbacks
+     * @param data the text that the coordinator stores with the step, such as its receipts, or the empty string to keep
+     *     the stored text
      * @throws SagaEndedException if the saga is not active
      */
     List<EquivalentStep> join(SagaContext saga, String step, String link, String data) {
@@ -105,9 +114,9 @@ record LraRequests(TextRequests requests) {
     }
 
     /**
-     * Presents the receipts of a {@code Sagas.run} without closing the saga, and returns a step that none accounts for.
-     * Only a response with the saga's status shows that there is no such step, so any other response throws. The request
-     * also tells the coordinator that the run has succeeded (rule S17).
+     * Presents the receipts of a {@code Sagas.run} without closing the saga, and returns a hidden step if the
+     * coordinator names one. Only a response with the saga's status shows that there is no such step, so any other
+     * response causes an exception. The request also tells the coordinator that the run has succeeded (rule S17).
      */
     Optional<RefusedParticipant> findHiddenStep(SagaContext saga, Map<String, String> receipts) {
         Reply reply = requestStatus(saga, receipts);
@@ -126,6 +135,7 @@ record LraRequests(TextRequests requests) {
     /** Closes the saga without presenting receipts. */
     CloseResult closeWithoutReceipts(SagaContext saga) {
         Reply reply = requestEnd(saga, LraPaths.CLOSE, Map.of());
+        // A conflict is about a surplus step only if its body is that step's URL.
         boolean namesParticipant = isConflict(reply) && reply.body().startsWith("http");
         return namesParticipant ? new SurplusStep(refusedIn(reply)) : new Ended(statusAfterEnd(saga, "close", reply));
     }
@@ -161,7 +171,10 @@ record LraRequests(TextRequests requests) {
         return statusAfterEnd(saga, "cancel", requestEnd(saga, LraPaths.CANCEL, reason));
     }
 
-    /** Sends a request to close or cancel. It is essential, so it is retried even while no coordinator is reachable. */
+    /**
+     * Sends a request to close or cancel. It is marked as essential, which means that it is retried even while no
+     * coordinator is reachable.
+     */
     private Reply requestEnd(SagaContext saga, String route, Map<String, String> headers) {
         try {
             String target = Urls.expand(route, saga.id());
@@ -171,7 +184,10 @@ record LraRequests(TextRequests requests) {
         }
     }
 
-    /** Returns the status after a request to close or cancel. If the saga had already ended, the rejection names it. */
+    /**
+     * Returns the status after a request to close or cancel. If the saga had already ended, the coordinator may reject
+     * the request, and the body of that rejection is the status.
+     */
     private static SagaStatus statusAfterEnd(SagaContext saga, String verb, Reply reply) {
         if (!isEndedOrUnknown(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
             throw rejected(verb + " the saga " + saga, reply);
@@ -190,10 +206,12 @@ record LraRequests(TextRequests requests) {
     }
 
     /**
-     * Returns the status of an idempotency key's saga, or empty if the coordinators have forgotten it. The key's work may
-     * then run again, so a 404 from a proxy does not count (rule S21).
+     * Returns the status of an idempotency key's saga, or empty if the coordinators have forgotten the saga. An empty
+     * result lets the key's work run again, so only a coordinator's own 404 yields it, never that of a proxy (rule
+     * S21).
      *
-     * @throws SagaOutcomeUnknownException if the saga is held or missing after a restore, or belongs to another cluster
+     * @throws SagaOutcomeUnknownException if the saga belongs to another cluster, or if after a restore from a backup
+     *     it is missing or held for an operator
      */
     Optional<SagaStatus> statusOfKey(SagaContext saga) {
         Reply reply = requestStatus(saga, Map.of());
@@ -216,7 +234,7 @@ record LraRequests(TextRequests requests) {
         return requests.send(new Request(HttpMethod.GET, target, headers, /* essential= */ false));
     }
 
-    /** Returns the status if the body is one, which LRA spells as in {@code FailedToClose}. */
+    /** Parses the body as a saga's status, which LRA spells as in {@code FailedToClose}. Otherwise returns empty. */
     private static Optional<SagaStatus> statusIn(Reply reply) {
         return Arrays.stream(SagaStatus.values())
                 .filter(status -> status.name()
@@ -235,8 +253,8 @@ record LraRequests(TextRequests requests) {
     }
 
     /**
-     * Returns whether the saga has ended or is unknown. A coordinator says so in plain text. The same status with problem
-     * details reports a missing route, and can come from a gateway.
+     * Returns whether the saga has ended or is unknown. A coordinator says so in plain text. The same status with
+     * problem details reports a missing route, and can come from a gateway.
      */
     private static boolean isEndedOrUnknown(Reply reply) {
         return !reply.isProblem()

@@ -16,14 +16,16 @@ import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostP
 import org.springframework.util.ClassUtils;
 
 /**
- * Detects that an aspect of the application has skipped a saga, step or compensation method, or has hidden its exception.
+ * Detects that an aspect of the application has skipped a saga, step or compensation method, or has hidden the method's
+ * exception.
  *
- * <p>An aspect without an order has the lowest precedence, so it runs between the SDK's advice and the method:
+ * <p>An aspect without an order has the lowest precedence, so it runs between the SDK's advice and the method. This
+ * class therefore adds an innermost interceptor, the <i>observer</i>:
  *
  * <pre>the SDK's advice, then the aspect, then the observer, then the method</pre>
  *
- * <p>The observer stores the method's real outcome in the invocation, where the SDK's advice checks it. An order cannot
- * place the observer behind the lowest precedence, so this post-processor appends it to the finished proxy.
+ * <p>The observer stores the method's real outcome in the invocation, where the SDK's advice checks it. No order value
+ * is certain to place the observer after such an aspect, so this post-processor appends it to the finished proxy.
  */
 public final class MethodOutcomes implements SmartInstantiationAwareBeanPostProcessor {
 
@@ -94,7 +96,9 @@ public final class MethodOutcomes implements SmartInstantiationAwareBeanPostProc
         return result;
     }
 
-    /** Throws if the method has thrown, although {@link #proceedUnchecked} has returned. */
+    /**
+     * Throws if an aspect has hidden the method's exception. Call this after {@link #proceedUnchecked} has returned.
+     */
     static void rejectHiddenFailure(MethodInvocation invocation) {
         if (outcomeOf(invocation) instanceof Threw(Throwable failure)) {
             throw new IllegalStateException(

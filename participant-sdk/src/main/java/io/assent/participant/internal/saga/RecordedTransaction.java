@@ -29,7 +29,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * The local transaction in which a step inserts its row of the {@link StepTable}, or a compensation deletes it. That is
- * the method's own transaction, or a new one if it declares none. {@link StepRecorder} and {@link StepCallbacks} use it.
+ * the method's own transaction, or a new one if it declares none. {@link StepRecorder} and {@link StepCallbacks}
+ * use it.
  *
  * <p>The row must change if and only if the method's work commits. Unlike with plain {@code @Transactional}, every
  * exception therefore rolls back, and a method whose transaction is rollback-only cannot return normally.
@@ -45,7 +46,8 @@ final class RecordedTransaction {
      * What is known about one method.
      *
      * @param invoker joins or begins a transaction, and rolls back after every exception
-     * @param enclosing warns if an inner {@code @Transactional} method behaves differently because it joins this one
+     * @param enclosing warns if an inner {@code @Transactional} method behaves differently because it joins this
+     *     method's transaction
      * @param own the method's {@code @Transactional}, or null
      */
     private record Declaration(
@@ -79,7 +81,7 @@ final class RecordedTransaction {
                 own);
     }
 
-    /** Runs the body in the transaction. A checked exception leaves as a {@link CheckedFailure}. */
+    /** Runs the body in the transaction. A checked exception is wrapped in a {@link CheckedFailure}. */
     @Nullable
     Object run(MethodInvocation invocation, ThrowingCall body) throws Throwable {
         try {
@@ -104,10 +106,12 @@ final class RecordedTransaction {
     }
 
     /**
-     * Writes the step's row and calls the method, inside {@link #run}. If the method calls another one that declares an
-     * isolation level, {@link IsolationControl} may roll back and restart the transaction, and then writes the row again.
+     * Writes the step's row and calls the method. This must run in the body of {@link #run}.
      *
-     * @param writeRow inserts or deletes the row, which locks it, or throws
+     * <p>The method may call another one that declares an isolation level. {@link IsolationControl} may then roll back
+     * the transaction and restart it at that level, in which case it runs {@code writeRow} again.
+     *
+     * @param writeRow inserts or deletes the row, which also locks it. If it throws, the method is not called
      */
     @Nullable
     Object callWithRecord(MethodInvocation invocation, StepTable table, Runnable writeRow, ThrowingCall method)
@@ -143,9 +147,12 @@ final class RecordedTransaction {
     }
 
     /**
-     * Runs the action once the transaction's changes are flushed, before it commits. If possible, it waits for the flush
-     * of the commit. An additional flush can repeat updates and their listeners, and reports failures with other
-     * exceptions.
+     * Runs the action once the transaction's changes are flushed, before it commits. Does nothing if the transaction is
+     * rollback-only.
+     *
+     * <p>If the ORM supports it, the action is deferred until the commit has flushed. Otherwise this method flushes
+     * now. That is the second choice, because an additional flush can repeat updates and their listeners, and reports
+     * failures with different exceptions than the commit does.
      */
     void afterFlush(MethodInvocation invocation, OrmSupport orm, Runnable action) {
         Object resource = boundResourceOf(declarations.get(invocation).manager());
@@ -171,7 +178,8 @@ final class RecordedTransaction {
      * Marks the method's own transaction for rollback if its rules would commit after this exception. That commit would
      * fail, and Spring would then replace the application's exception with one about the rollback.
      *
-     * <p>This runs after the invoker has ended, so the current status is that of the method's {@code @Transactional}.
+     * <p>This runs after the invoker has ended. If the method's {@code @Transactional} advice encloses the invoker, the
+     * current status is therefore that of the method's own transaction.
      */
     private void overrideRollbackRules(MethodInvocation invocation, Exception failure) {
         TransactionAttribute own = declarations.get(invocation).own();
@@ -181,7 +189,7 @@ final class RecordedTransaction {
         try {
             TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
         } catch (NoTransactionException e) {
-            return; // The method's transaction advice runs inside this one.
+            return; // The method's @Transactional advice runs inside the invoker, and has ended too.
         }
         warn.about(
                 invocation.getMethod(),

@@ -3,12 +3,17 @@ package io.assent.participant.internal.saga;
 import java.util.List;
 
 /**
- * A participant because of which a coordinator has refused to close a saga, or to accept the receipts of a run. The
- * coordinator sends only the participant's {@code compensate} URL. This class turns that into a certain {@link Doubt},
- * which tells the application why its saga is cancelled.
+ * The participant that a coordinator names when it refuses to close a saga, or to accept the receipts of a
+ * {@code Sagas.run}. A <i>receipt</i> is a value in a step's response, with which the initiator shows that it has
+ * received the step's result.
+ *
+ * <p>The coordinator sends only the participant's {@code compensate} URL. This class turns that URL into a
+ * {@link Doubt} that is {@linkplain Doubt#certain certain}: the saga must be cancelled, and the doubt tells the
+ * application why.
  *
  * @param url the participant's URL. For a step, it omits the ID of the row and the name of the callback.
- * @param isStep whether it is a step of Assent's SDK or clients. Other participants, such as Quarkus, have no receipts.
+ * @param isStep whether the participant is a step of Assent's SDK or clients. Other participants, such as a Quarkus
+ *     service, have no receipts.
  */
 record RefusedParticipant(String url, boolean isStep) {
 
@@ -21,7 +26,7 @@ record RefusedParticipant(String url, boolean isStep) {
     /**
      * Explains that no receipt accounts for this participant.
      *
-     * @param doubts the calls that may have reached it
+     * @param doubts the saga's calls with an uncertain effect, one of which may have reached the participant
      */
     Doubt explainMissingReceipt(List<Doubt> doubts) {
         if (doubts.isEmpty()) {
@@ -37,7 +42,7 @@ record RefusedParticipant(String url, boolean isStep) {
                 : call.asUnverifiable("the participant " + url + ", which has no receipts, may have executed it");
     }
 
-    /** Prefers a request to the participant's host. */
+    /** Returns the first doubt about a request to the participant's host, or else the first doubt of all. */
     private Doubt likeliestCause(List<Doubt> doubts) {
         String origin = url.replaceFirst("^(\\w+://[^/]+).*", "$1/");
         return doubts.stream()
@@ -46,7 +51,9 @@ record RefusedParticipant(String url, boolean isStep) {
                 .orElse(doubts.getFirst());
     }
 
-    /** Explains the same for a saga with an idempotency key, in which an earlier execution may have run the step. */
+    /**
+     * Explains a missing receipt in a saga with an idempotency key, where an earlier execution may have run the step.
+     */
     Doubt explainMissingReceiptWithKey(List<Doubt> doubts) {
         if (!isStep) {
             return Doubt.certainOf(
@@ -63,7 +70,7 @@ record RefusedParticipant(String url, boolean isStep) {
                 : explainMissingReceipt(doubts);
     }
 
-    /** Explains that this step duplicates one of a {@code Sagas.run} that has succeeded. */
+    /** Explains that a failed {@code Sagas.run} has left this step, which duplicates a step of a successful run. */
     Doubt explainSurplus() {
         return Doubt.certainOf(
                 "the step " + url + " may have run twice, once for a Sagas.run that has not succeeded",

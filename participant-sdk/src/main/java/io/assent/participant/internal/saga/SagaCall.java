@@ -13,16 +13,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * One outgoing HTTP request in a saga. The interceptors of the HTTP clients create it, and report what happens to it.
  *
- * <p>A request that can write is a {@link Doubt} of its {@link SagaWork} from the start. A response resolves that doubt if
- * its status matches the effects that it reports: a success whose steps have committed, or an error without a step. Only
- * the first of {@link #onResponse}, {@link #onFailure} and {@link #close} counts.
+ * <p>A saga must not close with a step whose result the application has not seen. Before a request that can write is
+ * sent, this class therefore adds a {@link Doubt} about it to the sender's {@link SagaWork}. A doubt that remains can
+ * cancel the saga, and a <i>certain</i> one always does.
  *
- * <p>A call that does not succeed releases its ID. The next equal request then gets the same ID, and counts as a retry.
- * The doubt is kept under that ID, so all attempts share one doubt, and a successful retry resolves it.
+ * <p>The response lists the call's {@linkplain CallEffect effects} in a header. It resolves the doubt if its status
+ * matches those effects: a success whose steps have committed, or an error without a step. Only the first of {@link
+ * #onResponse}, {@link #onFailure} and {@link #close} counts.
+ *
+ * <p>A call that does not succeed releases its ID. The next request with the same method, URL and body then gets that
+ * ID, and counts as a retry. The doubt is kept under the ID, so all attempts share one doubt, and a successful retry
+ * resolves it.
  */
 public final class SagaCall implements AutoCloseable {
 
-    /** The request header with the call's ID, by which a step without a key distinguishes a retry from another call. */
+    /** The request header with the call's ID. A step without a key uses the ID to tell a retry from a new call. */
     public static final String HEADER = "Assent-Call";
 
     /** The value of {@value #HEADER} in a request whose caller has a saga, but does not send it. */
@@ -34,7 +39,7 @@ public final class SagaCall implements AutoCloseable {
     /** The value of {@value #EFFECTS_HEADER} for a call that has done nothing. */
     public static final String NO_EFFECTS = "none";
 
-    /** False for a safe method such as GET. */
+    /** Whether the request can write, and so may run a step. It is false for a safe method such as GET. */
     private final boolean mayRunStep;
 
     private final SagaTag tag;
@@ -51,7 +56,7 @@ public final class SagaCall implements AutoCloseable {
     /**
      * Starts a call.
      *
-     * @param body null if it cannot be compared, so that the call is never a retry
+     * @param body the request's body, or null if it cannot be compared with others. The call is then never a retry.
      */
     public SagaCall(SagaContext saga, String method, String url, byte @Nullable [] body) {
         mayRunStep = !SafeMethods.contains(method);
@@ -80,9 +85,10 @@ public final class SagaCall implements AutoCloseable {
         return withToken(assigned.id(), work);
     }
 
+    /** Appends the token of the saga's initiator, if there is one. {@link StepReceipts} explains its purpose. */
     private static String withToken(String id, SagaWork work) {
-        String initiator = work.receipts().initiator();
-        return initiator.isEmpty() ? id : id + ";" + initiator;
+        String token = work.receipts().initiator();
+        return token.isEmpty() ? id : id + ";" + token;
     }
 
     /**
@@ -105,14 +111,19 @@ public final class SagaCall implements AutoCloseable {
             assigned.release();
         }
         if (headersReplaced && mayRunStep) {
-            // The request may have run in another saga, so it is in doubt even if its response has resolved the doubt.
+            // With other headers, the request may have run in another saga. It is therefore in doubt, whatever the
+            // response says.
             addOrReplaceDoubt(Kind.HEADERS_REPLACED.about(subject).certainIf(response.reports(CallEffect.APPLIED)));
         }
-        // This comes last, so that a thread that closes the saga cannot see a receipt without the call's doubt.
+        // The tokens include the receipts of the call's steps. They are added last, so that a thread that closes the
+        // saga cannot see a receipt without the call's doubt.
         work.receipts().addAll(response.tokens());
     }
 
-    /** A cache or a gateway has replayed the response of another saga, whose effects and receipts do not count here. */
+    /**
+     * Handles a response that belongs to another saga, because a cache or a gateway has replayed it. Its effects and
+     * receipts do not count for this saga.
+     */
     private void onReplayedResponse(CallResponse response) {
         if (mayRunStep && !response.effects().isEmpty()) {
             addOrReplaceDoubt(Kind.REPLAYED.about(subject).asCertain());
@@ -122,7 +133,9 @@ public final class SagaCall implements AutoCloseable {
         assigned.release();
     }
 
-    /** Adds the call's effects to those that the work reports to its own caller. */
+    /**
+     * Adds the call's effects to the {@link SagaWork}, which reports them if this service is itself handling a call.
+     */
     private void recordEffects(CallResponse response) {
         if (response.isSuccess()) {
             if (mayHaveUnreportedEffect(response) || response.reports(CallEffect.APPLIED)) {
@@ -143,7 +156,8 @@ public final class SagaCall implements AutoCloseable {
         } else if (response.isError()) {
             updateDoubtAfterError(response);
         } else {
-            // The called service has failed, but the application sees a successful status.
+            // The status is below 400, but the header reports FAILED. The application therefore sees a success,
+            // although the called service has failed.
             addOrReplaceDoubt(
                     Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
         }
@@ -161,8 +175,9 @@ public final class SagaCall implements AutoCloseable {
             return;
         }
         if (response.reports(CallEffect.UNCONFIRMED)) {
-            // The called service's doubt outlasts this call's, so it needs an ID of its own. It is added first,
-            // because another thread could otherwise close the saga while neither exists.
+            // The called service has a doubt of its own, which must remain when this call's is resolved below. It
+            // therefore gets a separate ID. It is added first, because another thread could otherwise close the saga
+            // while neither doubt exists.
             work.addOrReplaceDoubt(assigned.id() + " downstream", Kind.IGNORED_DOWNSTREAM.about(subject));
         }
         work.resolveDoubt(assigned.id());
@@ -185,7 +200,7 @@ public final class SagaCall implements AutoCloseable {
         return mayRunStep && !response.hasFullReport();
     }
 
-    /** Notes that the request has failed without a response. */
+    /** Notes that the request has failed without a response. Only a failure to connect shows that it had no effect. */
     public void onFailure(Throwable failure) {
         tracked.end(() -> {
             if (ConnectFailures.isConnectFailure(failure)) {
@@ -205,7 +220,10 @@ public final class SagaCall implements AutoCloseable {
         tracked.onResultLost(Kind.UNREADABLE, "");
     }
 
-    /** Notes, before the response, that the request was sent as part of another saga or call. */
+    /**
+     * Notes that a later interceptor has replaced the header of the saga or of the call. This method must be called
+     * before {@link #onResponse}.
+     */
     public void onHeadersReplaced() {
         headersReplaced = true;
     }
@@ -216,14 +234,17 @@ public final class SagaCall implements AutoCloseable {
         tracked.end(assigned::release);
     }
 
-    /** Resolves the doubt, unless it is also that of an earlier attempt, which may have had an effect. */
+    /**
+     * Resolves the doubt because this attempt has had no effect. The doubt stays if an earlier attempt shares it,
+     * because that attempt may have had one.
+     */
     private void onNoEffect() {
         if (!earlierAttemptInDoubt) {
             work.resolveDoubt(assigned.id());
         }
     }
 
-    /** Sets the one doubt of this call. If that is already certain, only another certain one replaces it. */
+    /** Sets the one doubt of this call. An existing certain doubt is replaced only by another certain one. */
     private void addOrReplaceDoubt(Doubt doubt) {
         work.addOrReplaceDoubt(assigned.id(), doubt);
     }

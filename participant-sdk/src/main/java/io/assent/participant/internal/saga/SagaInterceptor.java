@@ -42,7 +42,8 @@ public final class SagaInterceptor implements MethodInterceptor {
      * The settings of one method, with placeholders resolved.
      *
      * @param key the expression of the business key, by which operators find the saga
-     * @param fingerprint distinguishes overloaded methods that share their default name, or null
+     * @param fingerprint the parameter types of an overloaded method that uses the default saga name, otherwise null.
+     *     It is passed on with the idempotency key
      * @param returnsFuture whether the method has {@code @Async} and returns a future
      */
     record Settings(
@@ -75,7 +76,11 @@ public final class SagaInterceptor implements MethodInterceptor {
                     AnnotationPointcuts.isAsyncWithFuture(type, specific));
         }
 
-        /** Overloads share their default name, so one would otherwise take the other's closed saga for its own. */
+        /**
+         * Returns the parameter types of an overloaded method, or null for any other method. Overloads share their
+         * default saga name. Without a fingerprint, a call would therefore count as done once another overload has
+         * closed a saga with the same idempotency key.
+         */
         private static @Nullable String signatureIfOverloaded(Class<?> type, Method method) {
             long namesakes = SagaMethods.annotatedMethods(ClassUtils.getUserClass(type)).stream()
                     .filter(other -> other.getName().equals(method.getName()))
@@ -115,29 +120,33 @@ public final class SagaInterceptor implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        Settings method = settings.get(invocation);
+        Settings config = settings.get(invocation);
         Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
         SagaScope.Work<@Nullable Object, Throwable> work = () -> {
             Object returned = MethodOutcomes.proceedUnchecked(invocation);
-            Object result = method.returnsFuture() && returned instanceof Future<?> future ? await(future) : returned;
-            // An aspect may turn an exception into an error response, because that cancels the saga too.
+            Object result = config.returnsFuture() && returned instanceof Future<?> future ? await(future) : returned;
+            // If an aspect of the application has swallowed the method's exception, the saga must not close. An error
+            // response needs no such check, because it cancels the saga anyway.
             if (!isError.test(result)) {
                 MethodOutcomes.rejectHiddenFailure(invocation);
             }
             return result;
         };
-        SagaDefinition definition = method.definitionOf(invocation);
+        SagaDefinition definition = config.definitionOf(invocation);
         Object result = definition.idempotencyKey() == null
-                ? SagaScope.of(definition, method.propagation()).run(sagas.get(), work, isError)
+                ? SagaScope.of(definition, config.propagation()).run(sagas.get(), work, isError)
                 : new KeyedSaga(sagas.get(), definition).run(work, isError, ifAlreadyClosed(invocation.getMethod()));
-        return method.returnsFuture() ? CompletableFuture.completedFuture(result) : result;
+        return config.returnsFuture() ? CompletableFuture.completedFuture(result) : result;
     }
 
     private static IfAlreadyClosed ifAlreadyClosed(Method method) {
         return method.getReturnType() == void.class ? IfAlreadyClosed.RETURN_NULL : IfAlreadyClosed.THROW;
     }
 
-    /** The advice of {@code @Async} would wait on this thread too, but only after the saga has ended. */
+    /**
+     * Waits for the future inside the saga, so that a failed future cancels it. This blocks no additional thread: the
+     * advice of {@code @Async} would wait on the same thread, but only after the saga has ended.
+     */
     private static @Nullable Object await(Future<?> future) throws Throwable {
         try {
             return future.get();

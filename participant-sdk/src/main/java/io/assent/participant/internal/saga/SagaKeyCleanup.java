@@ -13,11 +13,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Deletes the rows of the sagas that the coordinators have forgotten (rule S21).
+ * Deletes the {@link SagaKeyTable} rows of the sagas that the coordinators have forgotten (rule S21).
  *
- * <p>The coordinators forget sagas in the order in which they finish, which is roughly that of the rows. The cleanup
- * therefore asks only about the oldest rows, and stops at finished sagas that are still retained. It moves any other
- * row to the end of the order, so that a long or failed saga does not hold up the rest.
+ * <p>The coordinators forget sagas in the order in which the sagas finish, which is roughly the order of the rows'
+ * {@code checkAt} times. The cleanup therefore asks only about the oldest rows, and stops when it reaches finished
+ * sagas that the coordinators still retain. It postpones the check of an unfinished saga, and of a retained saga whose
+ * row precedes that of a forgotten one. This moves their rows to the end of the order, so that a long or failed saga
+ * does not hold up the rest.
  */
 record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
 
@@ -38,7 +40,10 @@ record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
         UNFINISHED
     }
 
-    /** Checks the oldest rows, and returns whether further ones may be ready for deletion. */
+    /**
+     * Checks the oldest rows, and returns whether further ones may be ready for deletion. That is assumed if more than
+     * half of a full batch has been deleted or postponed.
+     */
     boolean cleanBatch() {
         Instant now = Instant.now();
         List<Row> rows = table.oldest(BATCH).stream()
@@ -49,7 +54,7 @@ record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
         List<Row> forgotten = new ArrayList<>();
         List<Row> postponed = new ArrayList<>();
         for (int i = 0; i < rows.size(); i++) {
-            // A retained saga is out of order if that of a later row is already forgotten.
+            // A retained saga is out of order if the saga of a later row is already forgotten.
             boolean outOfOrder = i < lastForgotten;
             if (findings.get(i) == Finding.FORGOTTEN) {
                 forgotten.add(rows.get(i));

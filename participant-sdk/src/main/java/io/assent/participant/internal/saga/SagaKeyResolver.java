@@ -20,13 +20,16 @@ import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
- * Finds the saga for one call with an idempotency key (rules S18 and S20). It acts on the status of the saga that the
- * key's row names, and reads both again after each wait or lost race:
+ * Finds the saga in which one call with an idempotency key runs (rules S18 and S20). The key's row in the
+ * {@link SagaKeyTable} names a saga. The row also holds a <i>lease</i>, which each execution of that saga renews while
+ * it runs. This class acts on the saga's status, and reads the row and the status again after each wait or lost race:
  *
  * <ul>
- *   <li>Without a saga, or if it is forgotten or fully compensated, it starts a new one and stores that in the row.
- *   <li>If the saga is active, it waits for the lease to expire, and resumes the saga.
- *   <li>If the saga is being compensated, it waits.
+ *   <li>If the key has no saga, or the saga is forgotten or fully compensated, this class starts a new one and stores
+ *       it in the row.
+ *   <li>If the saga is active, this class waits for the lease to expire, and then {@linkplain #resume resumes} the
+ *       saga.
+ *   <li>If the saga is being compensated, this class waits.
  *   <li>If the saga has closed, the call has nothing to do.
  * </ul>
  */
@@ -45,7 +48,7 @@ final class SagaKeyResolver {
     private final String key;
     private final String operation;
 
-    /** Allows one lease time for a lease to expire, and another for compensations. */
+    /** When the call stops waiting. It allows one lease time for a lease to expire, and another for compensations. */
     private final Deadline waitUntil;
 
     /** The row of an active saga as it was last read. */
@@ -132,7 +135,12 @@ final class SagaKeyResolver {
         }
     }
 
-    /** Starts a saga in place of the previous one, which has no step in effect. Returns empty after a lost race. */
+    /**
+     * Starts a saga and stores it in the key's row. Returns empty after a lost race, as when another call has stored
+     * its own saga first.
+     *
+     * @param previous the row to replace, whose saga is forgotten or fully compensated, or null if the key has no row
+     */
     private Optional<Resolution> start(@Nullable Row previous) {
         SagaContext saga =
                 requests.start(definition.name(), Objects.toString(definition.key(), ""), definition.timeout(), null);
@@ -161,8 +169,8 @@ final class SagaKeyResolver {
     }
 
     /**
-     * Sets {@link #leaseEnd} if the row is new or has changed. The row has the time of another instance, whose clock
-     * may be ahead, so an unchanged row expires after at most one lease time on this instance's clock.
+     * Sets {@link #leaseEnd} if the row is new or has changed. The time in the row may come from another instance,
+     * whose clock may be ahead. The remaining time is therefore limited to one lease time on this instance's clock.
      */
     private void watchLease(Row row) {
         if (!row.equals(watched)) {
@@ -174,8 +182,9 @@ final class SagaKeyResolver {
     }
 
     /**
-     * Resumes an abandoned saga. If the application has started a nested saga in it, this cancels it instead. The nested
-     * saga would run a second time, and could have an unfinished compensation for which nothing waits any more.
+     * Resumes an abandoned saga, or cancels it if the application has started a nested saga in it. After a resumption,
+     * the nested saga would run a second time, and its first run could have an unfinished compensation for which
+     * nothing waits any more. Returns empty unless the saga was resumed.
      */
     private Optional<Resolution> resume(Row row) {
         if (!keys.table().take(row, Instant.now().toEpochMilli())) {
@@ -192,9 +201,10 @@ final class SagaKeyResolver {
     }
 
     /**
-     * Adds an empty nested saga as a mark, and returns whether the saga has no nested sagas other than such marks. The
-     * coordinator numbers nested sagas consecutively, so the new one then has the number of this resumption. A mark ends
-     * with its parent.
+     * Adds an empty nested saga as a mark of this resumption. The mark ends with its parent. The coordinator numbers
+     * nested sagas consecutively, so the mark has the expected number only if all earlier nested sagas are marks too.
+     *
+     * @return false if the saga has other nested sagas, or if the mark could not be started
      */
     private boolean markResumption(SagaContext saga, int expectedNumber) {
         SagaContext mark;

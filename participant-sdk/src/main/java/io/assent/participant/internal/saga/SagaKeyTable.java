@@ -12,18 +12,23 @@ import java.util.Optional;
 import org.springframework.dao.DataAccessException;
 
 /**
- * The table {@code assent_saga_key}, which maps each idempotency key to its latest saga.
+ * The table {@code assent_saga_key}, which maps each idempotency key to its latest saga. An <i>execution</i> is one run
+ * of the application's work in that saga. It holds a <i>lease</i> by renewing the row's {@code runningAt} time. When
+ * the lease has expired, the saga counts as abandoned, and a later call with the same key can resume it.
  *
- * <p>A row holds no outcome, because only the coordinators know that. Every change applies only if the row still names
- * the saga that the caller has read (rule S18). A change that admits an execution returns only once a synchronous standby
- * has it (P14).
+ * <p>A row does not hold the saga's outcome, because only the coordinators know the outcome. An update or a delete
+ * applies only if the row still names the saga that the caller has read (rule S18). The methods that allow an execution
+ * to begin, {@link #insert}, {@link #replace} and {@link #take}, return true only once any synchronous standby has the
+ * change (P14).
  */
 public final class SagaKeyTable {
 
     /** The scripts that create the table. */
     static final Schema.Tables SCHEMA = new Schema.Tables("-saga-keys.sql", List.of("assent_saga_key"));
 
+    /** The placeholder for a number. It needs a cast, because {@link Sql} binds every value as a string. */
     private static final String NUMBER = "CAST(? AS DECIMAL(19))";
+
     private static final String SAME_SAGA = " WHERE key_hash = ? AND saga_url = ?";
 
     /** The SQL state of a transaction that has lost a deadlock, or a conflict with another node of a Galera cluster. */
@@ -38,7 +43,7 @@ public final class SagaKeyTable {
      *
      * @param key the hash of the application's name and the idempotency key
      * @param operation the hash of the saga's name and the fingerprint
-     * @param resumptions the number of nested sagas that only mark a resumption
+     * @param resumptions how often the saga has been resumed. Each resumption adds an empty nested saga as a mark
      * @param runningAt when an execution was last known to run, or 0 if it has given up the saga
      * @param checkAt the earliest time at which the cleanup asks about the saga
      */
@@ -89,7 +94,10 @@ public final class SagaKeyTable {
                 previous.url());
     }
 
-    /** Takes over an abandoned saga, and returns false if another execution has run in it since the row was read. */
+    /**
+     * Takes over an abandoned saga, and returns false if another execution has run in it since the row was read. The
+     * new {@code runningAt} always differs from the old one, so only one of several concurrent calls succeeds.
+     */
     boolean take(Row row, long now) {
         return compete(
                 "UPDATE " + table + " SET running_at = " + NUMBER + SAME_SAGA + " AND running_at = " + NUMBER,
@@ -104,7 +112,10 @@ public final class SagaKeyTable {
                 Sql.execute(connection, update("resumptions"), Integer.toString(resumptions), row.key(), row.url()));
     }
 
-    /** Updates a lease, preferably in auto-commit mode, so that a process that freezes meanwhile keeps no lock. */
+    /**
+     * Renews or gives up a lease. The update goes through {@link LocalTransactions#read}, because that method uses
+     * auto-commit mode if it can. A process that freezes during the update then keeps no lock on the row.
+     */
     void setRunningAt(Row row, long time) {
         try {
             database.transactions()

@@ -22,18 +22,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the {@link SagaKeyTable}, which holds the idempotency keys of this application's sagas. In the background, it
- * renews the leases of the running executions, and deletes the rows of the sagas that the coordinators have forgotten.
+ * Maintains the {@link SagaKeyTable}, which holds the idempotency keys of this application's sagas. In the background,
+ * it renews the leases of the running executions, and deletes the rows of the sagas that the coordinators have
+ * forgotten.
  *
- * <p>A <i>lease</i> is the time in a key's row at which an execution was last known to run. A repeated call waits until
- * that is old enough, so that it does not disturb an execution that is only slow. Safety does not depend on it: a frozen
- * execution may continue after its lease has expired (see {@link KeyedSaga}). This class is thread-safe.
+ * <p>An <i>execution</i> is one run of a saga's work by a call with the key. It holds a <i>lease</i> by regularly
+ * storing the current time in the key's row. A repeated call resumes the saga only when that time is older than
+ * {@link #leaseTime()}, so that it does not disturb an execution that is only slow. Safety does not depend on the
+ * lease: a frozen execution may continue after its lease has expired (see {@link KeyedSaga}). This class is
+ * thread-safe.
  */
 public final class SagaKeys implements AutoCloseable {
 
     private static final int RENEWALS_PER_LEASE = 4;
 
-    /** The time in the row of an execution that has given up its saga. Such a lease has long expired. */
+    /** The time that an execution stores when it gives up its saga. It is so old that the lease expires at once. */
     private static final long GIVEN_UP = 0;
 
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
@@ -103,8 +106,8 @@ public final class SagaKeys implements AutoCloseable {
     }
 
     /**
-     * Creates the bean, which does nothing before {@link #start}. An application without keys also creates it if it scans
-     * all beans, and must not get the table for that.
+     * Creates the bean, which does nothing before {@link #start}. The bean is lazy, but an application that looks up
+     * all beans creates it even if no saga has a key. The constructor must therefore not create the table.
      *
      * @param tableCreation creates or validates the table
      * @param application the name that scopes the keys, or null
@@ -118,7 +121,7 @@ public final class SagaKeys implements AutoCloseable {
         this.tableCreation = tableCreation;
         this.table = table;
         this.application = application;
-        // The table needs a connection even in an application without steps.
+        // With hasSteps false, no connection would be released. The key table needs one even if there are no steps.
         this.sessions = new RequestSessions(orm, /* hasSteps= */ () -> true);
         this.cleanup = new SagaKeyCleanup(table, coordinators.requests());
         this.leaseTime = coordinators.requests().timeout();
@@ -141,7 +144,10 @@ public final class SagaKeys implements AutoCloseable {
         scheduler.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Returns the table, after the thread has returned any idle connection. It would otherwise hold two of one pool. */
+    /**
+     * Returns the table, after releasing any connection that the request's persistence context holds outside a
+     * transaction. The thread would otherwise hold two connections of the same pool.
+     */
     SagaKeyTable table() {
         sessions.releaseConnections();
         return table;
@@ -156,7 +162,7 @@ public final class SagaKeys implements AutoCloseable {
         return HexFormat.of().formatHex(Sha256.of(text));
     }
 
-    /** Returns how long after its last renewal a saga counts as abandoned. */
+    /** Returns how long after the last renewal of its lease a saga counts as abandoned. */
     Duration leaseTime() {
         return leaseTime;
     }

@@ -24,8 +24,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Recognizes the methods with a saga annotation, and the results that such a method must not have. The auto-configuration
- * builds its advisors from these pointcuts.
+ * Recognizes the methods with a saga annotation, and the asynchronous results with which such a method would return
+ * before its work is done. The auto-configuration builds its advisors from these pointcuts.
  */
 public final class SagaMethods {
 
@@ -59,7 +59,7 @@ public final class SagaMethods {
 
     /**
      * Returns whether the application needs its database only for sagas: a bean declares a step or a saga's idempotency
-     * key, and no bean declares a branch or a distributed transaction. It creates no bean.
+     * key, and no bean declares a branch or a distributed transaction. This method instantiates no bean.
      */
     public static boolean areOnlyStepsDeclared(ListableBeanFactory beans) {
         List<Class<?>> types = Stream.of(beans.getBeanNamesForType(Object.class, true, false))
@@ -97,7 +97,12 @@ public final class SagaMethods {
                 || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
     }
 
-    /** Rejects a result that stands for unfinished work, although its declared type does not. */
+    /**
+     * Rejects an asynchronous result, such as a future. The check of a method's return type misses one that is declared
+     * as {@code Object}, for example.
+     *
+     * @param subject what has returned the result, as the start of the exception's message
+     */
     static void requireFinished(@Nullable Object result, String subject) {
         if (result != null && isAsynchronous(result.getClass())) {
             throw new IllegalStateException(subject + " returned a " + ClassUtils.getShortName(result.getClass())

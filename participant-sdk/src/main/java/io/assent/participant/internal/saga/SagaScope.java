@@ -17,14 +17,19 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Runs a saga method, or work that is passed to {@code Sagas}, in a new saga. The saga closes if the work succeeds, and
- * is cancelled otherwise.
+ * is cancelled otherwise. If the thread already has a saga, that is the <i>parent</i>, and the new saga is nested in
+ * it.
  *
  * @param key the business key by which operators find the saga, or null
- * @param propagation {@code MANDATORY} for an <i>attempt</i>: a nested saga after whose failure its parent can continue
+ * @param propagation {@code MANDATORY} makes the saga an <i>attempt</i>, as in {@code Sagas.attempt}. An attempt
+ *     requires a parent, which can continue after the attempt has failed and has been compensated.
  */
 record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropagation propagation) {
 
-    /** The ID of the doubt about an unfinished compensation. No call has this ID, so no retry can resolve the doubt. */
+    /**
+     * The ID of the {@link Doubt} that keeps a parent from closing if one of its attempts has not been compensated. A
+     * successful retry resolves the doubt that has its call's ID, but no call has this one.
+     */
     private static final String UNCOMPENSATED = "uncompensated";
 
     private static final Logger LOG = LoggerFactory.getLogger(SagaScope.class);
@@ -38,7 +43,9 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         return new SagaScope(definition.name(), definition.key(), definition.timeout(), propagation);
     }
 
-    /** Returns the test for work whose results never report a failure, unlike those of a controller. */
+    /**
+     * Returns an {@code isError} that is always false, for work that cannot return an error status as a controller can.
+     */
     static Predicate<@Nullable Object> failsOnlyByThrowing() {
         return result -> false;
     }
@@ -50,7 +57,8 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
      */
     <T extends @Nullable Object, E extends Throwable> T run(
             SagaLifecycle sagas, Work<T, E> work, Predicate<@Nullable Object> isError) throws E {
-        // In an after-commit callback, Spring still has the ended transaction bound to the thread.
+        // In an after-commit callback, Spring still has the ended transaction bound to the thread. It is suspended, so
+        // that the saga does not take it for an enclosing transaction.
         SagaContext.Scope suspended = ThreadTransaction.suspendIfEnded()::run;
         try (suspended) {
             return beginAndRun(sagas, work, isError);
@@ -69,7 +77,8 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         } catch (Throwable failure) {
             MistakenDisconnects.record(failure);
             if (Duration.ofNanos(System.nanoTime() - startedAt).compareTo(timeout) > 0) {
-                // A step that arrives too late responds with 409, which looks like a rejection by the application.
+                // The timeout may be the real cause. A step that is called too late responds with 409, which looks like
+                // a rejection by the application.
                 LOG.warn(
                         "A saga has failed after its timeout expired: saga={} name={} timeout={}", saga, name, timeout);
             }
@@ -104,9 +113,13 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
     }
 
     /**
-     * Waits until a failed attempt has been compensated. Its caller may go on to book the same room in another way, and a
-     * compensation that arrived after that would release the room. If the wait fails, the parent can no longer close,
-     * so its later attempts need not wait.
+     * Waits until the cancelled saga has been compensated, if it is an attempt. The parent may go on to do the same
+     * work in another way, such as booking the same room, and a late compensation would undo that work.
+     *
+     * <p>If the compensation fails or does not finish in time, this method adds a doubt that keeps the parent from
+     * closing, and throws. Later attempts of that parent then need not wait.
+     *
+     * @param failure the exception that has cancelled the saga, or null if the work has returned an error status
      */
     private void awaitCompensationsOfAttempt(SagaLifecycle sagas, SagaContext saga, @Nullable Throwable failure) {
         SagaContext parent = SagaContext.current();
@@ -124,7 +137,11 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         }
     }
 
-    /** A nested saga may run in a local transaction, as a call may, because its parent can still compensate it. */
+    /**
+     * Rejects an attempt without a parent, and a saga inside a transaction that could roll back after the saga has
+     * closed. A nested saga may run in a local transaction, as a call to another service may, because the parent can
+     * still compensate its steps.
+     */
     private void checkCallSite(@Nullable SagaContext parent) {
         if (parent == null && propagation == SagaPropagation.MANDATORY) {
             throw new SagaRequiredException("\"" + name + "\" requires an enclosing saga, but this thread"

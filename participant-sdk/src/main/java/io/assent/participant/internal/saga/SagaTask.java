@@ -11,12 +11,16 @@ import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a {@link SagaWork} that a library runs for the application, possibly on another thread. The library can
- * report a failure although calls of the task have succeeded, as a circuit breaker does after its time limit. The task is
- * then <i>abandoned</i>: the results of its calls are <i>lost</i>, which turns the successful ones into {@link Doubt
- * doubts}, and it cannot start further calls.
+ * A part of a {@link SagaWork} that a library runs for the application, possibly on another thread. The task records
+ * its <i>calls</i>, which are the requests, steps and nested sagas that it starts.
  *
- * <p>A task has a {@link SagaContext} of its own, by which its calls find it on any thread. This class is thread-safe.
+ * <p>The library can report a failure although calls of the task have succeeded, as a circuit breaker does after its
+ * time limit. The task is then <i>abandoned</i>, and the results of its calls are <i>lost</i>: the application never
+ * sees them. Each successful call becomes a {@link Doubt}, which can cancel the saga unless a retry resolves it. Until
+ * the saga ends, an abandoned task rejects further calls that can write, unless it is {@linkplain #beginShared shared}.
+ *
+ * <p>A task has a {@link SagaContext} of its own, by which its calls find the task on any thread. This class is
+ * thread-safe.
  */
 public final class SagaTask {
 
@@ -32,7 +36,7 @@ public final class SagaTask {
     /** The number of leading {@link #calls} whose results a reactive chain has passed on. */
     private int delivered;
 
-    /** Whether there were too many calls to remember. Losing the result is then a doubt that no retry resolves. */
+    /** Whether there were too many calls to remember. Abandoning the task then adds a doubt that no retry resolves. */
     private boolean overflowed;
 
     private volatile boolean abandoned;
@@ -41,7 +45,7 @@ public final class SagaTask {
     private enum LateCalls {
         REJECTED,
 
-        /** They are made, and their results count as lost. */
+        /** The calls are made, and their results count as lost. */
         ALLOWED
     }
 
@@ -54,13 +58,14 @@ public final class SagaTask {
         SagaBinding.stateOf(context).set(this);
     }
 
-    /** Returns the task whose own context this is, or null for a context outside all tasks. */
+    /** Returns the task that owns the context, or null for a context outside all tasks. */
     private static @Nullable SagaTask innermostTaskOf(SagaContext saga) {
         return SagaBinding.stateOf(saga).get() instanceof SagaTask task ? task : null;
     }
 
     /**
-     * Begins a task whose successful calls are in doubt until it has been completed.
+     * Begins a task that the application must wait for. Its successful calls count as doubts until {@link #complete} is
+     * called.
      *
      * @param name its name in messages, such as "the circuit breaker hotel"
      */
@@ -70,14 +75,17 @@ public final class SagaTask {
         return task;
     }
 
-    /** Begins a task that the saga need not wait for, because it may never run or an enclosing one accounts for it. */
+    /**
+     * Begins a task that the application need not wait for, because the task may never run or an enclosing task also
+     * records its calls.
+     */
     public static SagaTask beginOptional(SagaContext saga, String name) {
         return new SagaTask(saga, name, LateCalls.REJECTED);
     }
 
     /**
-     * Begins an optional task whose work may be shared with other callers, as that of a reactive chain can be. Its calls
-     * are therefore still made after it has been abandoned, and their results count as lost.
+     * Begins an optional task whose work may be shared with other callers, as that of a reactive chain can be. Its
+     * calls are therefore still made after it has been abandoned, and their results count as lost.
      */
     static SagaTask beginShared(SagaContext saga, String name) {
         return new SagaTask(saga, name, LateCalls.ALLOWED);
@@ -88,13 +96,13 @@ public final class SagaTask {
         return beginOptional(context, name);
     }
 
-    /** Runs the work on this thread, as a task if the thread has a saga. An exception abandons the task. */
+    /** Runs the given code on this thread, as a new task if the thread has a saga. An exception abandons the task. */
     public static @Nullable Object runBlocking(String name, ThrowingCall work) throws Throwable {
         SagaContext saga = SagaContext.current();
         return saga == null ? work.run() : beginOptional(saga, name).run(work);
     }
 
-    /** Runs the work on this thread. An exception abandons the task. */
+    /** Runs the given code on this thread, as this task. An exception abandons the task. */
     public @Nullable Object run(ThrowingCall work) throws Throwable {
         SagaContext.Scope bound = context.bind();
         try (bound) {
@@ -123,9 +131,9 @@ public final class SagaTask {
     }
 
     /**
-     * Checks that a call in this context would have a receiver for its result.
+     * Rejects a new call in this context if the application would never receive its result.
      *
-     * @throws CancellationException if an enclosing task that is not shared is abandoned, and the saga continues
+     * @throws CancellationException if an enclosing task is abandoned and is not shared, unless the saga has ended
      */
     static void requireNotAbandoned(SagaContext saga) {
         for (SagaTask task = innermostTaskOf(saga); task != null; task = task.parent) {
@@ -137,7 +145,10 @@ public final class SagaTask {
         }
     }
 
-    /** Once the saga has ended, the coordinator rejects further steps by itself. */
+    /**
+     * Returns whether this task must reject a new call. It need not once the saga has ended, because the coordinator
+     * then rejects further steps.
+     */
     private boolean rejectsCalls() {
         return abandoned && lateCalls == LateCalls.REJECTED && !work.hasEnded();
     }
@@ -147,7 +158,9 @@ public final class SagaTask {
         return context;
     }
 
-    /** Returns the strongest doubt that the loss of the task's result would cause, or empty if no call has succeeded. */
+    /**
+     * Returns the strongest doubt that the loss of the task's result would cause, or empty if no call has succeeded.
+     */
     synchronized Optional<Doubt> doubtIfLost(Doubt.Kind kind) {
         return overflowed
                 ? Optional.of(tooMany())
@@ -156,7 +169,7 @@ public final class SagaTask {
                         .max(Comparator.comparing(Doubt::certain));
     }
 
-    /** Notes that the result is available to the application, which can still abandon it. */
+    /** Notes that the result is available. If the application then discards it, the task can still be abandoned. */
     public void complete() {
         work.removeUnfinishedTask(this);
     }

@@ -18,15 +18,18 @@ import org.slf4j.event.Level;
 import org.springframework.util.ClassUtils;
 
 /**
- * Records what one saga method, one call of {@code Sagas.run} or one incoming request has done in a saga. It is attached
- * to the {@link SagaContext} of that work. This class is thread-safe.
+ * Records what one saga method, one call of {@code Sagas.run} or one incoming request has done in a saga. It is
+ * attached to the {@link SagaContext} of that work. This class is thread-safe.
  *
- * <p>Closing a saga keeps every step that has committed, so the application must have seen the result of each. This class
- * therefore collects the {@link StepReceipts} of the results that have arrived, and a {@link Doubt} for each call whose
- * effect may differ from its result. A successful retry resolves a doubt.
+ * <p>Closing a saga keeps every step that has committed, so the application must have seen the result of each. This
+ * class therefore collects a {@linkplain StepReceipts receipt} for each step whose result has arrived, and a
+ * {@link Doubt} for each call whose effect may differ from its result. A successful retry resolves a doubt. An
+ * unresolved doubt that is <i>certain</i> forces the saga to be cancelled, whereas the coordinator decides about any
+ * other.
  *
- * <p>An incoming request passes both on to its caller, in a {@link #report}. The <i>initiator</i>, which is a saga method
- * or a {@code Sagas.run}, leaves them to {@link LraClient}, which decides whether the saga may close.
+ * <p>An incoming request passes its receipts and doubts on to its caller, in a {@link #report}. The <i>initiator</i>,
+ * which is a saga method or a {@code Sagas.run}, leaves them to {@link LraClient}, which decides whether the saga may
+ * close. The initiator also has a <i>token</i>, which marks its steps at the coordinator.
  */
 public final class SagaWork {
 
@@ -36,7 +39,7 @@ public final class SagaWork {
     /** The ID of the one doubt that stands for all those beyond the limit. No call has this ID, so none resolves it. */
     static final String OVERFLOW_ID = "";
 
-    private static final boolean WEB_CLIENT = ClassUtils.isPresent(
+    private static final boolean HAS_WEB_CLIENT = ClassUtils.isPresent(
             "org.springframework.web.reactive.function.client.WebClient", SagaWork.class.getClassLoader());
 
     private static final Logger LOG = LoggerFactory.getLogger(SagaWork.class);
@@ -48,7 +51,7 @@ public final class SagaWork {
     /** The names of the steps without a key that have run, and so must not run again. See {@link StepCall}. */
     private final Set<String> unkeyedSteps = ConcurrentHashMap.newKeySet();
 
-    /** The tasks for which the application has to wait. */
+    /** The tasks that the application must wait for before the saga ends, and that have not finished yet. */
     private final Set<SagaTask> unfinished = ConcurrentHashMap.newKeySet();
 
     /** The doubts, by the ID of their request, step or nested saga. */
@@ -65,15 +68,15 @@ public final class SagaWork {
         this.outgoingIds = outgoingIds;
         this.receipts = new StepReceipts(initiatorToken);
         this.callId = callId;
-        if (WEB_CLIENT) {
+        if (HAS_WEB_CLIENT) {
             // Installing the global hooks here keeps them out of an application that never has a saga.
             SubscriptionTask.ChainHooks.install();
         }
     }
 
     /**
-     * Returns the work of this context, and creates one if it has none. The context of a {@link SagaTask} contributes to
-     * the work that has begun the task.
+     * Returns the work of this context. If there is none, creates one without a call ID or token. For the context of a
+     * {@link SagaTask}, returns the work that has begun the task.
      */
     public static SagaWork of(SagaContext saga) {
         Object state = SagaBinding.stateOf(saga)
@@ -144,7 +147,7 @@ public final class SagaWork {
         unfinished.remove(task);
     }
 
-    /** Notes that the saga has ended, so that the coordinator rejects further steps. */
+    /** Notes that the saga has ended. From then on, a {@link SagaTask} leaves it to the coordinator to reject steps. */
     void end() {
         ended = true;
     }
@@ -153,18 +156,18 @@ public final class SagaWork {
         return ended;
     }
 
-    /** Notes that a step has succeeded. It replaces any step that has failed before it. */
+    /** Notes that a step has succeeded. An earlier failure of any step is then no longer reported to the caller. */
     synchronized void onStepSucceeded() {
         effects.add(CallEffect.APPLIED);
         effects.remove(CallEffect.FAILED);
     }
 
-    /** Notes a successful call that is not known to have run a step, and so cannot replace one that has failed. */
+    /** Notes a successful call that is not known to have run a step, and so does not clear an earlier failure. */
     synchronized void onSuccessWithoutReceipt() {
         hasSuccessWithoutReceipt = true;
     }
 
-    /** Notes that a successful response stands for work that the SDK has rejected. */
+    /** Notes that the response has a successful status, although the SDK has rejected work of the request. */
     public void onHiddenRejection() {
         add(CallEffect.FAILED);
     }
@@ -173,7 +176,7 @@ public final class SagaWork {
         effects.add(effect);
     }
 
-    /** Adds or replaces the doubt about a call. A certain one gives way only to another certain one. */
+    /** Adds or replaces the doubt about a call. Only a certain doubt can replace one that is certain. */
     synchronized void addOrReplaceDoubt(String id, Doubt doubt) {
         if (doubts.size() < MAX_DOUBTS || doubts.containsKey(id)) {
             doubts.merge(id, doubt, SagaWork::laterUnlessWeaker);
@@ -197,8 +200,8 @@ public final class SagaWork {
 
     /** Returns the doubts, with the certain ones first. */
     List<Doubt> doubts() {
-        // The tasks are read first. One that is being abandoned adds its doubts before it counts as finished, so the
-        // opposite order could miss it in both places.
+        // The tasks are read before the map. A task that is being abandoned first adds its doubts to the map, and then
+        // leaves the set of unfinished tasks. The opposite order could therefore miss its doubts in both places.
         List<Doubt> all = new ArrayList<>();
         unfinished.forEach(task -> task.doubtIfLost(Doubt.Kind.NOT_AWAITED).ifPresent(all::add));
         synchronized (this) {
@@ -233,13 +236,14 @@ public final class SagaWork {
             all.add(CallEffect.FAILED);
         }
         if (hasSuccessWithoutReceipt) {
-            // With an error, APPLIED would be a certain doubt for the caller, although no step may have run.
+            // If a failed request reported APPLIED, the caller would record a certain doubt, although it is possible
+            // that no step has run.
             boolean requestFailed = error || thrown;
             all.add(requestFailed ? CallEffect.UNCONFIRMED : CallEffect.APPLIED);
         }
     }
 
-    /** Logs a doubt that the successful response to a request passes on to the caller. */
+    /** Logs the first doubt, if there is one, of a request whose handler has nevertheless reported success. */
     public void logIgnoredDoubt(SagaContext saga) {
         doubts().stream()
                 .findFirst()

@@ -13,8 +13,9 @@ import org.springframework.core.annotation.MergedAnnotations;
 /**
  * Decides at startup which arguments a step stores, and which stored value each parameter of its compensation receives.
  *
- * <p>If the step has one value and the compensation takes it first, they match by position. Otherwise they match by
- * the names of their parameters. In both cases, an additional last parameter receives the step's result.
+ * <p>If the step stores a single argument and the compensation's first parameter takes it, the two
+ * {@linkplain #matchesByPosition match by position}. Otherwise the parameters match by name. In both cases, an
+ * additional last parameter of the compensation receives the step's result.
  */
 record SignatureMatcher(StepSignature step, StepSignature compensation) {
 
@@ -34,7 +35,7 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
     /**
      * Matches the two signatures.
      *
-     * @throws StartupRefusedException if a parameter of the compensation has no value, or could mean several
+     * @throws StartupRefusedException if a parameter of the compensation matches no stored value, or is ambiguous
      */
     Match match() {
         Match match = matchByPositionOrName();
@@ -54,7 +55,11 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
                 : matchByName(values);
     }
 
-    /** A step stores no object of Spring MVC, and request metadata only if the compensation takes it. */
+    /**
+     * Returns whether the step stores this argument. It omits an object that Spring MVC provides, and stores request
+     * metadata only if the compensation takes it. {@link #matchByPositionOrName} makes an exception for a step's only
+     * parameter.
+     */
     private boolean isStored(StoredParameter value) {
         boolean infrastructure =
                 INFRASTRUCTURE.matcher(value.parameter().getType().getName()).matches();
@@ -65,7 +70,7 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
         return value.isNamedIn(compensation.parameters());
     }
 
-    /** As in Spring MVC, the annotation can be on the method of an interface. */
+    /** Checks the parameter's annotations. As in Spring MVC, they can also be on the method of an interface. */
     private boolean isRequestMetadata(StoredParameter value) {
         MethodParameter parameter = new AnnotatedMethod(step.source().method()).getMethodParameters()[value.index()];
         return MergedAnnotations.from(parameter.getParameterAnnotations()).stream()
@@ -74,8 +79,9 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
     }
 
     /**
-     * Returns whether the step has one value, and the compensation takes it first. Their names may differ only if the
-     * step has no other parameter that the compensation could mean.
+     * Returns whether the step stores a single value, and the first of the compensation's one or two parameters has its
+     * type. If the step has further parameters, the names must be equal too, because the compensation could mean one of
+     * the others.
      */
     private boolean matchesByPosition(List<StoredParameter> values) {
         if (values.size() != 1 || !compensation.canBindByPosition()) {
@@ -85,6 +91,7 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
         return first.hasTypeOf(values.getFirst()) && (step.parameters().size() == 1 || first.isNamedIn(values));
     }
 
+    /** Matches by name. A value that the compensation does not take is stored only as hashes, to recognize a retry. */
     private Match matchByName(List<StoredParameter> values) {
         List<StoredParameter> stored = values.stream()
                 .map(value -> isTakenByCompensation(value) ? value : value.forComparison())

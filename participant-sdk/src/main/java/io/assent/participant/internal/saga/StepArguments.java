@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the arguments of a step to and from the text in its row. An instance has either the parameters that a step
- * stores, or those that its compensation takes. The text has one of two {@link Form forms}:
+ * Converts the arguments of a saga step to and from the text in the step's row. The text has one of two
+ * {@link Form forms}, a single value or arguments by name:
  *
  * <pre>
  * {"hotel":"Ritz"}
@@ -18,8 +18,12 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>{@link StoredParameter} describes the properties of the second form. An earlier SDK cannot parse that form, and
- * leaves the step to an instance that can. Parameters with names can also read the first form, by taking the properties
- * of its object, so that a later release can replace a record by its components.
+ * leaves the step to an instance of the service that can. A method that takes its arguments by name can also read the
+ * first form, whose properties then become the arguments. A later release of the application can therefore replace a
+ * record parameter by the record's components.
+ *
+ * @param values the parameters whose arguments are converted: either those that a step stores, or those that its
+ *     compensation takes
  */
 record StepArguments(List<StoredParameter> values, Form form) {
 
@@ -73,6 +77,7 @@ record StepArguments(List<StoredParameter> values, Form form) {
         if (byHashes.isPresent()) {
             return byHashes.get();
         }
+        // The text has no hashes for this parameter, so the argument is compared with the stored JSON.
         JsonCodec codec = value.codec();
         Optional<String> json =
                 value.onlyCompared() ? codec.writeIfComparable(argument) : Optional.of(codec.write(argument));

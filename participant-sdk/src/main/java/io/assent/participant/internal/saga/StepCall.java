@@ -8,18 +8,25 @@ import org.jspecify.annotations.Nullable;
  * One call of a step's method, and its progress. {@link StepRecorder} reports the progress from inside the transaction,
  * and {@link StepRunner} reads it afterwards. Confined to the calling thread.
  *
- * <p>All calls of a step without a key have the same row. Within one request, that row cannot tell a retry from a
- * <i>second call</i>, which is meant to run the step again. The {@link SagaWork} therefore remembers such a step from
- * {@link #markRun} on, and {@link #forgetRun forgets} it if the caller does not receive the result.
+ * <p>A repeated call of a step is either a <i>retry</i>, which receives the stored result, or a <i>second call</i>,
+ * which is meant to run the step again and is rejected. In one saga, all calls of a step without a key have the same
+ * row, so within one request the row cannot tell the two apart. The {@link SagaWork} therefore remembers that such a
+ * step {@linkplain #recordRun has run}, and {@linkplain #forgetRun forgets} that if the caller does not receive the
+ * result.
  */
 final class StepCall {
 
     final SagaContext saga;
     final Step step;
     final StepRecord row;
+
+    /** The record of what the enclosing request, saga method or {@code Sagas.run} has done in the saga. */
     final SagaWork work;
 
-    /** The ID by which the step finds its earlier attempts in other nested sagas, or null. See {@link CallIds}. */
+    /**
+     * The ID by which the step finds its earlier attempts in other nested sagas. It is null unless the work has
+     * <i>lasting</i> IDs, which stay the same when a retried request starts a new nested saga. See {@link CallIds}.
+     */
     final CallIdAllocator.@Nullable AssignedId lastingId;
 
     private boolean methodStarted;
@@ -41,19 +48,22 @@ final class StepCall {
         methodStarted = true;
     }
 
-    /** Makes a later call in the same work a second call, if the step has no key. */
-    void markRun() {
+    /** Notes that a step without a key has run, so that a later call in the same {@link #work} is a second call. */
+    void recordRun() {
         if (step.key() == null) {
             work.addUnkeyedStep(step.name());
         }
     }
 
-    /** Undoes {@link #markRun}, so that the next call counts as a retry. */
+    /** Undoes {@link #recordRun}, so that the next call counts as a retry. */
     void forgetRun() {
         work.removeUnkeyedStep(step.name());
     }
 
-    /** Returns whether the step has no key, and this work has already run it or another request has stored its row. */
+    /**
+     * Returns whether this is a second call of a step without a key. That is so if this {@link #work} has already run
+     * the step, or if the stored row comes from another request.
+     */
     boolean isSecondCall(StepRecord stored) {
         return step.key() == null
                 && (work.hasRunUnkeyedStep(step.name()) || !stored.callId().equals(row.callId()));
@@ -70,13 +80,16 @@ final class StepCall {
         table.onConfirmedCommit(() -> commitConfirmed = true);
     }
 
-    /** Returns the table of the step, or null if the step has not reached its commit. */
+    /** Returns the table that has the step's row, or null until {@link #beforeCommit} has run. */
     @Nullable
     StepTable committingIn() {
         return committingIn;
     }
 
-    /** Returns whether the database has confirmed the commit, so that a synchronous standby has it (rule P14). */
+    /**
+     * Returns whether the database has confirmed the commit, which implies that any synchronous standby has the step's
+     * row (rule P14).
+     */
     boolean isCommitConfirmed() {
         return commitConfirmed;
     }
@@ -86,14 +99,17 @@ final class StepCall {
         receipt = StepReceipts.ofSuccess(table, row);
     }
 
-    /** Returns the receipt of the success after {@link #onSuccess}, and until then that of a failure. */
+    /**
+     * Returns the {@linkplain StepReceipts receipt} by which the initiator shows that this call's outcome has reached
+     * it. That is the receipt for a failure until {@link #onSuccess} replaces it with the one for a success.
+     */
     String receipt() {
         return receipt;
     }
 
     /** Lets the next call of the step count as a retry, because the caller has seen no success. */
     void allowRetry() {
-        // A call that fails before its method starts must keep the mark of an earlier, successful call.
+        // A call that fails before its method starts must not undo the recordRun of an earlier, successful call.
         if (methodStarted) {
             forgetRun();
         }
@@ -102,6 +118,7 @@ final class StepCall {
         }
     }
 
+    /** Records that the step's effect may differ from the result that its caller has seen. */
     void addOrReplaceDoubt(Doubt doubt) {
         work.addOrReplaceDoubt(row.id(), doubt);
     }

@@ -20,12 +20,15 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Handles the callbacks that a coordinator sends when a saga ends: it compensates a step, or only deletes its record. Each
- * callback first waits for a running step, and does nothing if the step has no record.
+ * Handles the callbacks that a coordinator sends for each step when a saga ends. A callback either compensates the
+ * step, or only deletes the step's <i>record</i>, which is its row in the {@link StepTable}. If the step is still
+ * running, the callback first waits for it. A step without a record has rolled back or has already been handled, so the
+ * callback succeeds without further work.
  *
- * <p>{@link #compensate} calls the {@link Compensate} method through its bean's proxy, so that the method's own transaction
- * and other advice apply. Inside that transaction, the advice {@link #claim} deletes the record. Only the attempt that has
- * deleted it runs the method, so a repeated or concurrent callback cannot compensate a step twice.
+ * <p>{@link #compensate} calls the {@link Compensate} method through its bean's proxy, so that the method's own
+ * transaction and other advice apply. Inside that transaction, the advice {@link #claim} deletes the record. Only the
+ * attempt that has deleted the record runs the method, so a repeated or concurrent callback cannot compensate a step
+ * twice.
  */
 public final class StepCallbacks {
 
@@ -41,8 +44,8 @@ public final class StepCallbacks {
     private final RecordedTransaction transaction;
 
     /**
-     * Passes the attempt from {@link #compensate} through the bean's proxy to {@link #claim}. It is empty inside the method,
-     * so that the application's own calls of compensation methods claim nothing.
+     * Passes the attempt from {@link #compensate} through the bean's proxy to {@link #claim}. It is unset while the
+     * compensation method runs, so that another compensation method which that method calls runs as an ordinary method.
      */
     private static final ThreadLocal<@Nullable Attempt> ENTERING = new ThreadLocal<>();
 
@@ -51,6 +54,7 @@ public final class StepCallbacks {
 
         final StepTable table;
         final StepRecord step;
+        final ListenerWatch listeners = new ListenerWatch();
 
         /** Whether the current transaction has deleted the record. */
         boolean claimed;
@@ -58,7 +62,7 @@ public final class StepCallbacks {
         /** Whether the database has confirmed the commit of that deletion. */
         boolean confirmed;
 
-        /** A data source to which the method has written outside its transaction. */
+        /** The name of a data source to which the method has written outside its transaction, or null. */
         @Nullable
         String writtenOutside;
 
@@ -67,15 +71,18 @@ public final class StepCallbacks {
             this.step = step;
         }
 
-        /** Forgets the progress of an earlier transaction, after which retry advice has called the method again. */
+        /** Starts anew for each transaction, because retry advice can call the method again after a failed one. */
         void resetProgress() {
             claimed = false;
             confirmed = false;
         }
 
         /**
-         * Deletes the record. This runs again if the transaction restarts at another isolation level, and another instance
-         * can have deleted the record in between. The method has begun by then and cannot be skipped, so that throws.
+         * Deletes the record. If the transaction restarts at another isolation level, its rollback restores the record,
+         * and this method runs again.
+         *
+         * @throws ConcurrencyFailureException if another instance has deleted the record during that restart. The
+         *     compensation method has begun by then, so it can no longer be skipped
          */
         void claimRecord() {
             if (table.deleteInTransaction(step.id())) {
@@ -93,7 +100,7 @@ public final class StepCallbacks {
     /**
      * Creates the handler.
      *
-     * @param catalog resolved when a step is compensated
+     * @param catalog supplies the compensations. It is not called until a step is compensated
      * @param beans provides the beans that have the compensations
      * @param callerContext restores the values that a step has stored from its thread, such as the tenant
      */
@@ -129,6 +136,7 @@ public final class StepCallbacks {
                 .compensation(step.step(), CallerContext.argumentOf(step.argument()))
                 .orElseThrow(() -> new IllegalStateException("This release has no compensation for the step \""
                         + step.step() + "\". Add that name to a @Compensate method."));
+        // An earlier attempt may still be running. This wait has a time limit, which the deletion in claim lacks.
         target.table().awaitCompensation(step.id());
         observer.beforeCompensation(step.step());
         Attempt attempt = new Attempt(target.table(), step);
@@ -138,8 +146,9 @@ public final class StepCallbacks {
                     + " committing. Remove any fallback or other advice that hides its failure or skips it.");
         }
         if (!attempt.confirmed) {
-            // The deletion may be only on the primary so far, for example if another instance has made it. After a
-            // failover, the step would be in effect again, although the coordinator had been told otherwise.
+            // The record is gone, but perhaps only on the primary database so far, for example if another instance has
+            // deleted it. A failover would then put the step back in effect, although the coordinator had been told
+            // that it was compensated.
             target.table().awaitReplication();
         }
         observer.afterCompensation(step.step());
@@ -165,7 +174,9 @@ public final class StepCallbacks {
         }
     }
 
-    /** Spring Security is optional, so its exceptions are recognized by name. */
+    /**
+     * Adds a remedy to a denial by Spring Security. That library is optional, so its exceptions are recognized by name.
+     */
     private static RuntimeException explainSecurity(RuntimeException failure) {
         if (!ACCESS_DENIED.contains(
                 NestedExceptionUtils.getMostSpecificCause(failure).getClass().getName())) {
@@ -208,41 +219,47 @@ public final class StepCallbacks {
         }
     }
 
-    /** The advice inside the transaction of a {@link Compensate} method. It ignores the application's own calls. */
+    /**
+     * The advice inside the transaction of a {@link Compensate} method. During a callback, it deletes the step's
+     * record, and calls the method only if the record still existed. It lets the application's own calls proceed
+     * unchanged.
+     *
+     * <p>A call from a listener of the commit is the application's own, and would be skipped if it looked for the
+     * record. A call after a rollback counts as a fallback. As an ordinary call, it would leave the record, and so
+     * repeat its refund for every retry of the coordinator.
+     */
     public @Nullable Object claim(MethodInvocation invocation) throws Throwable {
         Attempt attempt = ENTERING.get();
-        if (attempt == null) {
+        if (attempt == null || attempt.listeners.isInCommitListener()) {
             return invocation.proceed();
         }
         ENTERING.remove();
         attempt.resetProgress();
         try {
-            return transaction.run(invocation, () -> {
-                WriteConfinement confinement =
-                        WriteConfinement.begin(dataSource -> attempt.writtenOutside = dataSource);
-                try (confinement) {
-                    compensateIfClaimed(invocation, attempt);
-                }
-                return null;
-            });
+            return transaction.run(
+                    invocation, () -> attempt.listeners.watch(() -> compensateIfClaimed(invocation, attempt)));
         } finally {
-            ENTERING.set(attempt); // Retry advice calls the method again.
+            ENTERING.set(attempt); // Retry advice may call the method again, and a fallback another one.
         }
     }
 
-    private void compensateIfClaimed(MethodInvocation invocation, Attempt attempt) throws Throwable {
-        transaction.callWithRecord(invocation, attempt.table, attempt::claimRecord, () -> {
-            if (attempt.claimed) {
-                proceedInSchema(invocation, attempt.table, attempt.step);
-                attempt.table.onConfirmedCommit(() -> attempt.confirmed = true);
-            }
-            return null;
-        });
+    private @Nullable Object compensateIfClaimed(MethodInvocation invocation, Attempt attempt) throws Throwable {
+        WriteConfinement confinement = WriteConfinement.begin(dataSource -> attempt.writtenOutside = dataSource);
+        try (confinement) {
+            return transaction.callWithRecord(invocation, attempt.table, attempt::claimRecord, () -> {
+                if (attempt.claimed) {
+                    proceedInSchema(invocation, attempt.table, attempt.step);
+                    attempt.table.onConfirmedCommit(() -> attempt.confirmed = true);
+                }
+                return null;
+            });
+        }
     }
 
     /**
-     * Calls the compensation, and rolls it back unless it has run in the schema of its step. In the schema of another
-     * tenant, it would find none of the step's rows and report success. The method may select the schema by itself.
+     * Calls the compensation, and throws to roll it back unless it has run in the schema of its step. In the schema of
+     * another tenant, the compensation would find none of the step's rows and report success. The schema may match
+     * either before or after the call, because the method may select it by itself.
      */
     private static void proceedInSchema(MethodInvocation invocation, StepTable table, StepRecord step)
             throws Throwable {

@@ -11,18 +11,22 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * The application's steps and compensations, by name. {@link StepRunner} looks up the step that it runs, and {@link
- * StepCallbacks} the compensation for a step's row. {@link StepScanner} finds and checks them once, at startup.
+ * The application's steps and compensations, by name. {@link StepScanner} finds and checks them once, at startup.
+ * {@link StepRunner} looks up the step that it runs, and {@link StepCallbacks} looks up the compensation for the
+ * <i>record</i> that a step has stored, which holds the step's arguments and result.
  */
 public final class StepCatalog {
 
     private final Map<String, Step> steps;
     private final Map<String, StepSignature> compensations;
 
-    /** What each compensation takes from one of its current steps. One that has no current step is absent. */
+    /**
+     * The stored values that each compensation takes from one of its <i>current</i> steps, which are those that the
+     * application still declares. A compensation without a current step has no entry.
+     */
     private final Map<BeanMethod, Binding> bindings;
 
-    private final @Nullable String anyUser;
+    private final @Nullable String anyAnnotatedClass;
     private final boolean hasIdempotencyKeys;
 
     /**
@@ -49,23 +53,27 @@ public final class StepCatalog {
     /**
      * Finds and checks the annotated methods.
      *
-     * @throws StartupRefusedException with all their mistakes, if one of them could lose work
+     * @throws StartupRefusedException if a method has a mistake, such as one that could lose work. The exception lists
+     *     all mistakes
      */
     public StepCatalog(ConfigurableListableBeanFactory beans) {
         StepScanner.Findings found = StepScanner.scan(beans);
         this.steps = found.steps();
         this.compensations = found.compensations();
         this.bindings = found.bindings();
-        this.anyUser = found.anyUser();
+        this.anyAnnotatedClass = found.anyAnnotatedClass();
         this.hasIdempotencyKeys = found.hasIdempotencyKeys();
     }
 
     /** Returns the name of a class with a saga annotation, or empty if the application has none. */
-    public Optional<String> anyUser() {
-        return Optional.ofNullable(anyUser);
+    public Optional<String> anyAnnotatedClass() {
+        return Optional.ofNullable(anyAnnotatedClass);
     }
 
-    /** Returns whether the application has a step or a compensation, and therefore needs the table. */
+    /**
+     * Returns whether the application has a step or a compensation, and therefore needs the table of step records.
+     * Testing the compensations suffices, because startup fails if a step has none.
+     */
     public boolean hasSteps() {
         return !compensations.isEmpty();
     }
@@ -91,12 +99,13 @@ public final class StepCatalog {
     }
 
     /**
-     * Returns what a compensation takes from the record of a step that has been renamed or removed. The signature of
-     * that step is gone, so the binding must normally be inferred from the stored arguments.
+     * Returns the stored values that a compensation takes from the record of a step that has been renamed or removed.
+     * The signature of that step is gone, so the binding must normally be inferred from the stored arguments.
      *
-     * <p>If those have names, the inference takes a last parameter that is not among them for the step's result. That
-     * is wrong for an argument that a later release has added. A compensation that also serves a current step, as it
-     * does after a rename, therefore keeps the binding that was checked at startup.
+     * <p>If the arguments are stored by name, the inference assumes that the compensation's last parameter receives the
+     * step's result, unless a stored argument has that parameter's name. The assumption is wrong if the parameter is
+     * for an argument that a later release of the application has added. A compensation that also serves a current
+     * step, as it does after a rename, therefore keeps the binding that was checked at startup.
      */
     private Binding bindingOfFormerStep(StepSignature compensation, String storedArguments) {
         Binding ofCurrentStep = bindings.get(compensation.source());

@@ -12,8 +12,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /**
- * The receipts that one {@link SagaWork} has collected. A receipt shows that the result of a step has reached its caller.
- * An HTTP library or a proxy can hide a result, by retrying the request or following its redirect.
+ * The receipts that one {@link SagaWork} has collected. A receipt shows that the result of a step has reached its
+ * caller. An HTTP library or a proxy can hide a result, by retrying the request or following its redirect.
  *
  * <ol>
  *   <li>The initiator, which is a saga method or a {@code Sagas.run}, sends its <i>token</i> with each request.
@@ -23,25 +23,30 @@ import java.util.regex.Pattern;
  *   <li>The coordinator closes the saga only if the initiator presents a receipt for every join with its token.
  * </ol>
  *
- * <p>A service without the SDK would not return receipts. It does not pass on the token either, so the steps behind it
- * leave none. Tokens and receipts both have eight hexadecimal digits. This class is thread-safe.
+ * <p>A service without the SDK does not return receipts. It does not pass on the token either, so the steps that it
+ * calls join without a token and without receipts. Tokens and receipts have the same format, eight hexadecimal digits,
+ * so {@link #isToken} accepts both. This class is thread-safe.
  */
 final class StepReceipts {
 
     /**
-     * Twice the most steps that a saga can have, which keeps a header below 3 KB. Dropping a receipt at worst cancels the
-     * saga.
+     * The most receipts that are kept, which is twice the most steps that a saga can have. The limit keeps a header
+     * below 3 KB. Dropping a receipt at worst cancels the saga.
      */
     private static final int LIMIT = 256;
 
     private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{8}");
 
-    private final String initiator;
+    private final String initiatorToken;
     private final SequencedSet<String> known = new LinkedHashSet<>();
 
-    /** Creates an instance for the initiator with this token. Any other text means that no initiator checks receipts. */
+    /**
+     * Creates an empty collection of receipts.
+     *
+     * @param initiator the initiator's token. A text that is not a token means that no initiator checks receipts
+     */
     StepReceipts(String initiator) {
-        this.initiator = isToken(initiator) ? initiator : "";
+        this.initiatorToken = isToken(initiator) ? initiator : "";
     }
 
     /** Returns a random value, which serves as the token of an initiator or as the receipt for a failure. */
@@ -49,7 +54,9 @@ final class StepReceipts {
         return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     }
 
-    /** Returns the token of all executions of a saga with an idempotency key (rule S19). Every release must agree on it. */
+    /**
+     * Returns the token of all executions of a saga with an idempotency key (rule S19). Every release must agree on it.
+     */
     static String sharedToken(SagaContext saga) {
         return CallIdAllocator.digest(saga.id()).substring(0, 8);
     }
@@ -60,12 +67,15 @@ final class StepReceipts {
 
     /** Returns the initiator's token, or the empty string. */
     String initiator() {
-        return initiator;
+        return initiatorToken;
     }
 
-    /** Returns the text that an attempt with these receipts leaves at the coordinator. It is empty without a token. */
+    /**
+     * Returns the participant data with which an attempt of a step joins the saga: the initiator's token and these two
+     * receipts. Returns the empty string if there is no token.
+     */
     String dataOf(String success, String failure) {
-        return initiator.isEmpty() ? "" : String.join(" ", initiator, success, failure);
+        return initiatorToken.isEmpty() ? "" : String.join(" ", initiatorToken, success, failure);
     }
 
     /** Returns the receipt for the success of a step. */
@@ -73,7 +83,7 @@ final class StepReceipts {
         return CallIdAllocator.digest(table.participant() + " " + step.id()).substring(0, 8);
     }
 
-    /** Adds those of the words that are receipts. */
+    /** Adds each word that has the format of a receipt, and drops the oldest receipts beyond the limit. */
     synchronized void addAll(Collection<String> words) {
         words.stream().filter(StepReceipts::isToken).forEach(known::addLast);
         while (known.size() > LIMIT) {
@@ -86,10 +96,11 @@ final class StepReceipts {
     }
 
     /**
-     * Returns the header that presents the receipts to a coordinator. Call this before checking for doubts, because a
-     * call on another thread adds its doubt before its receipt.
+     * Returns the header that presents the receipts to a coordinator. Call this method before checking for {@linkplain
+     * Doubt doubts}. A call on another thread adds its doubt before its receipt, so the opposite order could present
+     * the receipt and miss the doubt.
      */
     Map<String, String> asHeader() {
-        return Map.of(LraHeaders.RECEIPTS, (initiator + " " + String.join(" ", all())).strip());
+        return Map.of(LraHeaders.RECEIPTS, (initiatorToken + " " + String.join(" ", all())).strip());
     }
 }

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A row of {@code assent_saga_step}, which exists while a step that has committed can still be compensated.
  *
- * <p>The column {@code argument_json} holds three of the components. The first two lines are optional:
+ * <p>The column {@code argument_json} holds the components {@code callId}, {@code schema} and {@code argument}. The
+ * first two lines are optional:
  *
  * <pre>
  * !callId
@@ -37,18 +38,21 @@ record StepRecord(
         String argument,
         String result) {
 
-    /** The result of a step that has not returned yet. It is not JSON, so storing any result changes the row. */
+    /**
+     * The result of a step that has not returned yet. It is not JSON, so storing any real result changes the row.
+     * {@link StepTable#setResult} would mistake an update count of zero for a rollback.
+     */
     private static final String NO_RESULT = "?";
 
     /** Starts the line with the schema. An earlier SDK cannot parse it, and leaves the step to an instance that can. */
     private static final String SCHEMA_MARK = "#";
 
-    /** Starts the line with the ID of the request, which precedes that with the schema. */
+    /** Starts the line with the ID of the request. That line precedes the line with the schema. */
     private static final String CALL_MARK = "!";
 
     /** Returns the record of a step that is about to run. */
     static StepRecord of(SagaContext saga, String step, String key, String argument) {
-        // The ID and the name cannot contain a space, so different steps have different texts.
+        // The saga's ID and the step's name cannot contain a space, so different steps never hash the same text.
         String id = HexFormat.of().formatHex(Sha256.of(String.join(" ", saga.id(), step, key)));
         String callId = key.isEmpty() ? SagaWork.of(saga).callId() : "";
         return new StepRecord(id, saga.id(), step, callId, null, argument, NO_RESULT);

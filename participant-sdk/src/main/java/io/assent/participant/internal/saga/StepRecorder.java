@@ -19,14 +19,14 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
- * Runs the part of a step that lies inside its transaction, so that the step's row commits if and only if its work does.
- * {@link StepRunner} runs the part outside, and catches the two exceptions that this class declares.
+ * Runs the part of a step that lies inside its transaction, so that the step's row commits if and only if its work
+ * does. {@link StepRunner} runs the part outside, and catches {@link Repeated} and {@link Declined}.
  */
 final class StepRecorder {
 
     /**
-     * Rolls back the transaction of a step that has already run. The row that shows this is either the step's own, or that
-     * of an {@link EquivalentStep}, which is an earlier attempt in another nested saga.
+     * Rolls back the transaction of a step that has already run. The row that shows this is either the step's own, or
+     * that of an {@link EquivalentStep}, which is an earlier attempt in another nested saga.
      */
     static final class Repeated extends RuntimeException {
 
@@ -112,14 +112,20 @@ final class StepRecorder {
                 null);
     }
 
-    /** Joins the saga again for a step that has committed. Only the receipt of its success can account for it. */
+    /**
+     * Joins the saga for a retry of a step that has already committed. The receipt for the step's success also takes
+     * the place of the receipt for a failure, so an initiator that checks receipts must have seen the result.
+     */
     void joinAsCommitted(StepCall call, StepTable table) {
         join(call, table, StepReceipts.ofSuccess(table, call.row));
     }
 
     /**
-     * Joins the saga, and leaves the call's receipts at the coordinator. If the call has a lasting ID, the coordinator
-     * responds with the steps that have joined other nested sagas with the same ID.
+     * Joins the saga, and leaves the call's two {@linkplain StepReceipts receipts} at the coordinator, one for its
+     * success and one for its failure.
+     *
+     * @return the steps that have joined other nested sagas with the same {@link StepCall#lastingId}, if the call has
+     *     one
      */
     private List<EquivalentStep> join(StepCall call, StepTable table, String failureReceipt) {
         String receipts = call.work.receipts().dataOf(StepReceipts.ofSuccess(table, call.row), failureReceipt);
@@ -128,8 +134,9 @@ final class StepRecorder {
     }
 
     /**
-     * Ends the transaction if an earlier attempt has committed the step in another nested saga. Its result can serve this
-     * call only if that saga has closed. While it is active, it could still be cancelled on its own.
+     * Throws, and thereby rolls back the transaction, if an earlier attempt has committed the step in another nested
+     * saga. That attempt's result can serve this call only if its saga has closed. An active nested saga could still be
+     * cancelled on its own, which would compensate the step.
      */
     private static void requireNotRun(StepCall call, StepTable table, EquivalentStep other) {
         if (table.lockIfAbsent(other.rowId())) {
@@ -145,10 +152,12 @@ final class StepRecorder {
                 null);
     }
 
-    /** Calls the method, and throws if it responds with an error, because a step that reports a failure must not commit. */
+    /**
+     * Calls the method, and throws if it responds with an error, because a step that reports a failure must not commit.
+     */
     private static @Nullable Object callMethod(StepCall call, MethodInvocation invocation) throws Throwable {
         call.beforeMethod();
-        call.markRun();
+        call.recordRun();
         Predicate<@Nullable Object> respondedWithError = CurrentRequest.watchForError(invocation);
         Object result = MethodOutcomes.proceedAndRequireSuccess(invocation);
         if (CurrentRequest.isError(result)) {
@@ -180,8 +189,9 @@ final class StepRecorder {
     }
 
     /**
-     * Stores the result again, with the versions and IDs that the flush has assigned. If the flush has changed an argument,
-     * that causes only a warning, because existing applications have such steps, and may not need those values.
+     * Stores the result again, with the versions and IDs that the flush has assigned. If the flush has changed an
+     * argument, that causes only a warning, because existing applications have such steps, and may not need those
+     * values.
      */
     private void updateResult(
             StepCall call, MethodInvocation invocation, StepTable table, @Nullable Object result, StoredResult stored) {
@@ -195,8 +205,9 @@ final class StepRecorder {
     }
 
     /**
-     * Describes a change of an argument that the compensation would miss. It receives each argument as it was before the
-     * step, so it would not see an ID that the step has set, unless it also takes that argument as the result.
+     * Describes a change of an argument that the compensation would miss. The compensation receives each argument as it
+     * was before the step, so it would not see an ID that the step has set. A change is not missed if the step returns
+     * the changed argument and the compensation takes the result.
      *
      * @param writer converts an argument to JSON. After a flush, it must tolerate generated values that JSON cannot
      *     hold exactly, such as timestamps.

@@ -11,20 +11,21 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Converts the result of a step to and from a {@link StoredResult}. An instance stands for one declared type: the step's
- * return type, or the last parameter of a compensation that takes the result.
+ * Converts the result of a step to and from a {@link StoredResult}. An instance stands for one declared type: the
+ * step's return type, or the type of the last parameter of a compensation that takes the result.
  *
- * <p>These can differ in whether they are a {@link ResponseEntity}. A stored entity can therefore be read as its body, and
- * a plain value as an entity with status 200.
+ * <p>One of these two types can be a {@link ResponseEntity} (an <i>entity</i> below) while the other is not. A stored
+ * entity can therefore be read as its body, and a plain value as an entity with status 200. An entity is stored as its
+ * body and its <i>head</i>, which has the status and some headers.
  *
- * @param value converts the result, or the body of an entity
+ * @param value converts a plain result, or the body of an entity
  * @param isEntity whether the declared type is {@code ResponseEntity}
  */
 record StepResult(JsonCodec value, boolean isEntity) {
 
     private static final String STATUS = "status";
 
-    /** The headers that describe the result. Others, such as cookies, can belong to one exchange. */
+    /** The headers that are stored. Others, such as cookies, may be valid only for the original request. */
     private static final List<String> HEADERS =
             List.of(HttpHeaders.LOCATION, HttpHeaders.CONTENT_TYPE, HttpHeaders.ETAG);
 
@@ -48,7 +49,9 @@ record StepResult(JsonCodec value, boolean isEntity) {
                 : new StepResult(declared, false);
     }
 
-    /** Returns false for {@code Object} and {@code ResponseEntity<?>}. */
+    /**
+     * Returns whether the value has a specific type, which is false for {@code Object} and {@code ResponseEntity<?>}.
+     */
     boolean hasDeclaredType() {
         return !value.type().isJavaLangObject();
     }
@@ -62,15 +65,16 @@ record StepResult(JsonCodec value, boolean isEntity) {
     }
 
     /**
-     * Writes the result again after the flush has added generated values, such as IDs and timestamps. The application
-     * has not chosen those, so they are stored as exactly as JSON allows, instead of failing the step.
+     * Writes the result again after the flush of the persistence context has added generated values, such as IDs and
+     * timestamps. The application has not chosen those values, so a loss of precision does not fail the step. They are
+     * stored as exactly as JSON allows.
      */
     StoredResult rewrite(@Nullable Object result, Reader reader, StoredResult beforeFlush) {
         try {
             return beforeFlush.isOmitted() ? beforeFlush : writeWith(result, value::writeApproximately);
         } catch (IllegalArgumentException e) {
             if (reader == Reader.COMPENSATION) {
-                throw e; // The earlier text may lack the IDs that the compensation needs.
+                throw e; // beforeFlush is no substitute, because it may lack IDs that the compensation needs.
             }
             return write(result, Reader.RETRY_ONLY);
         }
@@ -92,7 +96,7 @@ record StepResult(JsonCodec value, boolean isEntity) {
         return value.json().writeValueAsString(head);
     }
 
-    /** Returns the result in the text of a {@link StoredResult}, as the declared type. */
+    /** Parses the text of a {@link StoredResult}, and returns the result as the declared type. */
     @Nullable
     Object read(String text) {
         StoredResult stored = StoredResult.parse(text);

@@ -36,9 +36,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *   <li>{@link #enter} runs outside the method's transaction, and checks the call site.
  *   <li>{@link #record} runs inside the transaction, where {@link StepRecorder} inserts the step's row, joins the saga,
  *       calls the method and stores its result.
- *   <li>When the transaction has ended, {@code enter} adds the step's receipt and any doubts to the {@link SagaWork}. If
- *       the row already existed, it returns the stored result.
+ *   <li>When the transaction has ended, {@code enter} adds the step's receipt and any doubts to the {@link SagaWork}.
+ *       If the row already existed, it returns the stored result.
  * </ol>
+ *
+ * <p>A {@linkplain StepReceipts receipt} shows that the step's result has reached its caller. A {@link Doubt} records
+ * that the step's effect may differ from that result. Both are used to decide whether the saga may close.
  */
 public final class StepRunner {
 
@@ -111,7 +114,10 @@ public final class StepRunner {
         }
     }
 
-    /** A failed step adds a receipt too, because the coordinator closes the saga only with one for every join. */
+    /**
+     * Runs the step and adds its receipt, even if the step fails. The coordinator closes the saga only if the initiator
+     * presents a receipt for every call that has joined with its token.
+     */
     private @Nullable Object runAndAddReceipt(StepCall call, MethodInvocation invocation) throws Throwable {
         try {
             return run(call, invocation);
@@ -120,7 +126,7 @@ public final class StepRunner {
         }
     }
 
-    /** Notes the failure in the thread's saga. There is none if the step has been rejected for lack of one. */
+    /** Notes the failure in the thread's saga. The thread has no saga if that is why the step was rejected. */
     private static void noteFailedStep() {
         SagaContext saga = SagaContext.current();
         if (saga != null) {
@@ -128,7 +134,10 @@ public final class StepRunner {
         }
     }
 
-    /** A step with {@code outside = LOCAL} serves callers without a saga, but not one that has failed to send its own. */
+    /**
+     * Returns whether the call runs without a saga, as {@code outside = LOCAL} allows. That is not allowed if the
+     * calling service has a saga that it did not send, because the work would survive the cancellation of that saga.
+     */
     private boolean runsAsOrdinaryMethod(MethodInvocation invocation) {
         return SagaContext.current() == null
                 && declarations.get(invocation).outside() == BranchOutside.LOCAL
@@ -193,7 +202,7 @@ public final class StepRunner {
         ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
         observer.entered(call.saga);
         observer.beforeStep(name);
-        // The task collects the calls that the method makes, which a rollback does not undo.
+        // A rollback does not undo the calls that the method makes, so they are collected for addDoubts.
         SagaTask innerCalls = SagaTask.beginOptional(call.saga, "the step " + name);
         Object result;
         SagaContext.Scope bound = innerCalls.context().bind();
@@ -216,7 +225,10 @@ public final class StepRunner {
         return result;
     }
 
-    /** Returns the table in which the step has committed. Other advice can return normally although it has not. */
+    /**
+     * Returns the table in which the step has committed. Throws if other advice has returned normally although the step
+     * was skipped or has rolled back.
+     */
     private static StepTable requireCommitted(StepCall call) {
         if (!call.hasMethodStarted()) {
             throw new IllegalStateException(call + " was skipped by other advice, so"
@@ -254,7 +266,9 @@ public final class StepRunner {
         }
     }
 
-    /** Looks for the step's row, because the exception can come from a failed commit or from a callback after a commit. */
+    /**
+     * Looks for the step's row, because the exception can come from a failed commit or from a callback after a commit.
+     */
     private boolean mayHaveCommitted(StepCall call, Throwable failure) {
         StepTable table = call.committingIn();
         if (table == null) {
@@ -282,11 +296,12 @@ public final class StepRunner {
                 .orElseThrow(() -> new SagaEndedException(call + " comes too late, because the saga has ended."));
         requireRetry(call, invocation, stored);
         table.awaitReplication(); // The row may be only on the primary so far, and a failover would lose it.
-        // A call that meets its own row has not joined yet. It learns of any other row only by joining.
+        // If the call's own row existed, the insert has failed before the call could join the saga. Any other row was
+        // found by joining, so no further join is needed.
         if (rowId.equals(call.row.id())) {
             recorder.joinAsCommitted(call, table);
         }
-        call.markRun();
+        call.recordRun();
         if (step.key() == null) {
             LOG.info(
                     "Treated a repeated call of a step as a retry, and returned its stored result. If the saga runs the"

@@ -36,8 +36,10 @@ import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Finds the {@link Saga}, {@link SagaStep} and {@link Compensate} methods for the {@link StepCatalog}, and checks them. It
- * reads only the types of the beans, so it also finds lazy ones without creating them.
+ * Finds the {@link Saga}, {@link SagaStep} and {@link Compensate} methods for the {@link StepCatalog}, and checks them.
+ * It reads only the types of the beans, so it also finds lazy beans without creating them.
+ *
+ * <p>The first pass checks each annotated method on its own. The second pairs each step with its compensation.
  */
 final class StepScanner {
 
@@ -47,30 +49,30 @@ final class StepScanner {
     private final Supplier<JsonMapper> json = SingletonSupplier.of(JsonCodec::newMapper);
     private final AnnotationTransactionAttributeSource transactions = new AnnotationTransactionAttributeSource(false);
 
-    /** The steps that the first pass has found, by name. The second pass pairs them with their compensations. */
+    /** The step methods that the first pass has found, by name. The second pass turns them into {@link #steps}. */
     private final Map<String, BeanMethod> stepMethods = new TreeMap<>();
 
     private final Map<String, Step> steps = new HashMap<>();
     private final Map<String, StepSignature> compensations = new HashMap<>();
     private final Map<BeanMethod, StepSignature.Binding> bindings = new HashMap<>();
     private final List<StartupRefusedException> mistakes = new ArrayList<>();
-    private @Nullable String anyUser;
+    private @Nullable String annotatedClass;
     private boolean hasIdempotencyKeys;
 
     /**
      * The result of a scan.
      *
      * @param steps the steps, by name
-     * @param compensations the compensations, under each step name that they list, including those of removed steps
-     * @param bindings what each compensation takes from one of its current steps
-     * @param anyUser the name of a class with a saga annotation, or null if there is none
+     * @param compensations the compensations, under each step name that they list, even if that step no longer exists
+     * @param bindings for each compensation, the arguments and result that it takes from one of its existing steps
+     * @param anyAnnotatedClass the name of a class with a saga annotation, or null if there is none
      * @param hasIdempotencyKeys whether a saga method declares an idempotency key
      */
     record Findings(
             Map<String, Step> steps,
             Map<String, StepSignature> compensations,
             Map<BeanMethod, StepSignature.Binding> bindings,
-            @Nullable String anyUser,
+            @Nullable String anyAnnotatedClass,
             boolean hasIdempotencyKeys) {}
 
     private StepScanner(ConfigurableListableBeanFactory beans) {
@@ -92,13 +94,13 @@ final class StepScanner {
             Class<?> type =
                     ScopedProxyUtils.isScopedTarget(bean) ? null : AutoProxyUtils.determineTargetClass(beans, bean);
             if (type != null) {
-                Class<?> own = ClassUtils.getUserClass(type);
-                SagaMethods.annotatedMethods(own).forEach(method -> add(new BeanMethod(bean, own, method)));
+                Class<?> userClass = ClassUtils.getUserClass(type);
+                SagaMethods.annotatedMethods(userClass).forEach(method -> add(new BeanMethod(bean, userClass, method)));
             }
         }
         stepMethods.forEach((name, source) -> collectMistake(() -> pairWithCompensation(name, source)));
         throwMistakes();
-        return new Findings(steps, compensations, bindings, anyUser, hasIdempotencyKeys);
+        return new Findings(steps, compensations, bindings, annotatedClass, hasIdempotencyKeys);
     }
 
     private void throwMistakes() {
@@ -129,7 +131,7 @@ final class StepScanner {
     }
 
     private void add(BeanMethod source) {
-        anyUser = source.type().getName();
+        annotatedClass = source.type().getName();
         Method method = source.method();
         Saga saga = AnnotatedElementUtils.findMergedAnnotation(method, Saga.class);
         SagaStep step = AnnotatedElementUtils.findMergedAnnotation(method, SagaStep.class);
@@ -147,7 +149,7 @@ final class StepScanner {
         if (saga != null) {
             addSaga(source, saga);
             if (step == null) {
-                // If the method is a step too, its transaction is that of the step, which has a compensation.
+                // Only a saga method that is also a step may write in a transaction, because a step is compensated.
                 rejectTransactionalSaga(source);
             }
         }
@@ -256,6 +258,7 @@ final class StepScanner {
                 "Give each step its own name and one compensation.");
     }
 
+    /** Returns the name of the transaction manager in {@code @Transactional}, or the empty string if none is named. */
     private String managerOf(BeanMethod source) {
         TransactionAttribute declared = transactionOf(source);
         return declared == null ? "" : Objects.toString(declared.getQualifier(), "");

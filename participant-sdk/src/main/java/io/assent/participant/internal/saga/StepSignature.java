@@ -50,7 +50,7 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
                             index,
                             parameter,
                             codec(source, parameter.getParameterizedType(), description, json),
-                            false);
+                            /* onlyCompared= */ false);
                 })
                 .toList();
         JsonCodec result = codec(source, source.method().getGenericReturnType(), "The result" + suffix, json);
@@ -65,25 +65,28 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
         return new JsonCodec(json, json.constructType(type), description);
     }
 
-    /** Binds this compensation to the step's only argument, and a second parameter to the result. */
+    /** Binds this compensation's first parameter to the step's only argument, and any second one to the result. */
     Binding bindByPosition() {
         return bind(Form.SINGLE_VALUE, parameters.size() == 2);
     }
 
-    /** Returns whether this compensation has room for exactly one argument and an optional result. */
+    /** Returns whether this compensation has one parameter for the argument, and at most one more for the result. */
     boolean canBindByPosition() {
         return parameters.size() == 1 || parameters.size() == 2;
     }
 
     /**
-     * Binds this compensation to the step's arguments of the same names. A last parameter that names none of them receives
-     * the result.
+     * Binds this compensation's parameters to the step's arguments of the same names. If the step has no argument with
+     * the name of the last parameter, that parameter receives the result.
      */
     Binding bindByName(Predicate<StoredParameter> isArgument) {
         return bind(Form.BY_NAME, !parameters.isEmpty() && !isArgument.test(parameters.getLast()));
     }
 
-    /** Binds this compensation to the stored arguments of a step that the application no longer has. */
+    /**
+     * Binds this compensation for a step that has been renamed or removed. The step's signature is gone, so the binding
+     * is inferred from its stored arguments.
+     */
     Binding bindTo(String stored) {
         return !StepArguments.hasNames(stored) && canBindByPosition()
                 ? bindByPosition()

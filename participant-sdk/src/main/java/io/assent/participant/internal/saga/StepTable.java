@@ -30,17 +30,18 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * The table {@code assent_saga_step} in one participant's database. A step inserts its {@link StepRecord row} in its own
- * transaction, and its compensation deletes the row in the same way. The row therefore shows whether the step has
- * committed and is not yet compensated.
+ * The table {@code assent_saga_step} in one participant's database. A step inserts its {@link StepRecord row} in the
+ * same transaction as its work, and its compensation deletes the row in the same transaction as the compensating work.
+ * The row therefore shows whether the step has committed and is not yet compensated.
  *
- * <p>A callback must not overtake its step, or it would find nothing to compensate, and the step would commit afterwards.
- * A step therefore inserts its row before it joins the saga. When a callback arrives, the row is committed, locked by the
- * running step, or gone. A callback that sees no row inserts the same key, which waits for a running step. A step that
- * begins later cannot join the ended saga, so the callback need not leave a row behind to block it.
+ * <p>When a saga ends, a coordinator sends a <i>callback</i> that compensates the step or only deletes its row. A
+ * callback must not overtake its step, or it would find nothing to compensate, and the step would commit afterwards. A
+ * step therefore inserts its row before it joins the saga. When a callback arrives, the row is committed, locked by the
+ * running step, or gone. A callback that sees no row tries to insert the same key, and that insert waits for a running
+ * step. A step that begins later cannot join the ended saga, so the callback need not leave a row behind to block it.
  *
- * <p>A step that restarts its transaction at another isolation level releases its row meanwhile, and therefore inserts
- * it and joins again.
+ * <p>A step can restart its transaction at another isolation level. The restart rolls back its row, so the step inserts
+ * the row and joins the saga again.
  */
 public final class StepTable {
 
@@ -95,7 +96,7 @@ public final class StepTable {
         return participant;
     }
 
-    /** Returns the URL below which the callbacks of the step are. */
+    /** Returns the URL below which coordinators send the callbacks of this step. */
     String linkOf(StepRecord step) {
         return endpoint.get() + "/" + step.step() + "/" + step.id();
     }
@@ -109,7 +110,8 @@ public final class StepTable {
     boolean insert(StepRecord step) {
         try {
             if (BuiltInDialect.of(database.dialect()).detectsDuplicatesByUpdate()) {
-                // An update counts as two rows, and rolls back with the transaction.
+                // MySQL and MariaDB report one affected row for an insert, and two for an update of an existing row.
+                // That update only serves to detect the duplicate, and rolls back with the transaction.
                 String upsert = insert + " ON DUPLICATE KEY UPDATE created_at = created_at + 1";
                 return execute(upsert, values(step)) == 1;
             }
@@ -124,8 +126,8 @@ public final class StepTable {
     }
 
     /**
-     * Waits for a running step with this ID, and keeps it from running until the thread's transaction ends. Returns false
-     * if its row exists, and the transaction must then end.
+     * Waits for a running step with this ID, and keeps it from running until the thread's transaction ends. Returns
+     * false if its row exists, and the transaction must then end.
      */
     boolean lockIfAbsent(String id) {
         // The key stays locked after the deletion, and the transaction commits no row.
@@ -156,8 +158,8 @@ public final class StepTable {
     }
 
     /**
-     * Returns whether the row has existed. The upsert succeeds in either case, but returns the name in the row, and a
-     * row that it has inserted itself has none.
+     * Stores the result, and returns whether the row existed before. The upsert succeeds in either case, so the step
+     * name that it returns tells the cases apart: that name is empty if the upsert has inserted the row itself.
      */
     private boolean setResultByUpsert(String id, String result) throws SQLException {
         Connection connection = connection();
@@ -171,8 +173,9 @@ public final class StepTable {
     }
 
     /**
-     * Returns the schema, or on MySQL the database, that the thread's transaction has selected. The table's own schema
-     * is the empty string, so that records stay valid in a database that is restored under another name.
+     * Returns the schema, or on MySQL the database, that the thread's transaction has selected. Returns the empty
+     * string if that is the table's own schema, so that records stay valid in a database that is restored under another
+     * name.
      */
     String currentSchema() {
         return translating(() -> {
@@ -238,7 +241,7 @@ public final class StepTable {
     private void probe(String ifLocked, String statement, String... values) {
         try {
             database.transactions().run(connection -> {
-                // Despite its name, this method applies the lock timeout to a DELETE too.
+                // Despite its name, Dialect.insert applies the lock timeout to a DELETE too.
                 database.dialect().insert(connection, LOCK_TIMEOUT, statement, values);
                 connection.rollback();
                 return false; // The result is unused.
@@ -275,7 +278,8 @@ public final class StepTable {
                         BuiltInDialect.of(database.dialect()).requireConfirmedCommit(connection);
                         action.run();
                     } catch (SQLException e) {
-                        // Also if Hibernate has already released the connection with its warnings.
+                        // The check reads the connection's warnings, so it also fails if Hibernate has already
+                        // released the connection.
                         LOG.debug("The database has not confirmed a commit: participant={}", participant, e);
                     }
                 }
@@ -285,8 +289,9 @@ public final class StepTable {
 
     /**
      * Returns once everything that the caller has read so far is as durable as a local commit (rule P14). A primary can
-     * show a change that its synchronous standby lacks, but acknowledges a later commit only after that change. The key
-     * of the written row is random, so that concurrent retries cannot fail each other.
+     * show a change that its synchronous standby lacks, but acknowledges a later commit only once the standby has that
+     * change. This method therefore commits a transaction that inserts and deletes a row. The row's key is random, so
+     * that concurrent retries cannot fail each other.
      */
     void awaitReplication() {
         if (!BuiltInDialect.of(database.dialect()).showsUnreplicatedWrites()) {

@@ -12,19 +12,22 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * One parameter in {@link StepArguments}, and its properties in the stored JSON object.
+ * One parameter in {@link StepArguments}. It writes its argument as properties of the JSON object that a saga step
+ * stores, and finds them there again. The methods receive the text of that object as {@code stored}.
  *
- * <p>An argument that the compensation takes is stored under the parameter's name. Any other argument only distinguishes
- * a retry from another call, and may be a password, so only its {@link ValueHashes} are stored. They have other names,
- * so that no later compensation can mistake them for the value:
+ * <p>If the step's compensation also has the parameter, the argument is stored under the parameter's name. Any other
+ * argument only distinguishes a retry from another call, and may be a password, so only its {@link ValueHashes} are
+ * stored. Their property names have a suffix, so that a later compensation cannot mistake a hash for the value:
  *
  * <ul>
- *   <li>{@code name#} is a salt, a dot and the digest. The oldest records have no salt.
- *   <li>{@code name##} is the fingerprint. Records of release 0.0.9 and earlier lack it.
+ *   <li>{@code name##} holds the <i>fingerprint</i>, the list of hashes that this release compares. Records of release
+ *       0.0.9 and earlier lack it.
+ *   <li>{@code name#} holds a salt that ends with a dot, followed by the <i>digest</i>, the single hash that release
+ *       0.0.9 compares. The oldest records have no salt.
  * </ul>
  *
  * @param index the position among the parameters of the method
- * @param onlyCompared whether the compensation does not take the argument
+ * @param onlyCompared whether the argument serves only to recognize a retry, and is not passed to the compensation
  */
 record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean onlyCompared) {
 
@@ -62,7 +65,7 @@ record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean 
         return findProperty(stored, DIGEST_SUFFIX).isPresent();
     }
 
-    /** Returns the JSON of the stored property with this parameter's name or one of its aliases, and the suffix. */
+    /** Returns the JSON of the stored property whose name is this parameter's name or alias followed by the suffix. */
     private Optional<String> findProperty(String stored, String suffix) {
         JsonNode object = codec.json().readTree(StepArguments.withoutMark(stored));
         JsonAlias aliases = parameter.getAnnotation(JsonAlias.class);
@@ -87,7 +90,11 @@ record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean 
         return codec.json().writeValueAsString(name() + suffix) + ":" + json;
     }
 
-    /** Returns whether the argument has the stored hashes, or empty if the stored arguments have no hashes of it. */
+    /**
+     * Returns whether the argument matches the stored hashes, or empty if no hashes are stored for this parameter.
+     * Without a stored fingerprint, the record is from an earlier release, so the digest is computed as that release
+     * did.
+     */
     Optional<Boolean> compareHashes(String stored, @Nullable Object argument) {
         return findProperty(stored, DIGEST_SUFFIX).map(json -> {
             String saltedDigest = codec.json().readValue(json, String.class);

@@ -14,12 +14,13 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
- * A subscriber that detects that a Reactor chain in a saga discards the result of a {@code WebClient} request. In
+ * A subscriber that detects when a Reactor chain in a saga discards the result of a {@code WebClient} request. In
  * {@code bookRoom.timeout(limit).onErrorResume(fallback)}, for example, the application continues with the fallback
- * although the step that books the room may have succeeded. The saga must not close with that step.
+ * although the step that books the room may have succeeded. The saga must not close while that step is in effect.
  *
- * <p>{@link ChainHooks} places one instance behind each operator. The instance passes all signals on, and has a
- * {@link SagaTask} that collects the requests upstream of it. The signals tell the task what becomes of their results:
+ * <p>{@link ChainHooks} places one instance directly downstream of each operator. The instance passes all signals on,
+ * and has a {@link SagaTask} that collects the HTTP requests of the operators upstream. The signals tell the task what
+ * becomes of the results of those requests:
  *
  * <ul>
  *   <li>A value or a completion delivers the results of the requests so far.
@@ -27,7 +28,8 @@ import reactor.util.context.Context;
  *   <li>An error loses all results, including the delivered ones.
  * </ul>
  *
- * <p>The task turns each successful request whose result is lost into a {@link Doubt}.
+ * <p>The task turns each successful request whose result is lost into a {@link Doubt}, which can cancel the saga
+ * unless a retry resolves it.
  */
 public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSubscription<Object> {
 
@@ -35,8 +37,8 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
     private final SagaTask task;
 
     /**
-     * The Reactor context for the operators upstream. Its saga is the context of {@link #task}, by which their requests
-     * find that task.
+     * The Reactor context for the operators upstream. It holds the {@link SagaContext} that belongs to {@link #task},
+     * through which their HTTP requests find that task.
      */
     private final Context context;
 
@@ -45,8 +47,8 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
     /**
      * Creates the subscriber of one operator.
      *
-     * @param saga the saga in the Reactor context of {@code downstream}. It leads to the task of the next instance
-     *     downstream, if there is one, which then collects the requests too.
+     * @param saga the saga context in the Reactor context of {@code downstream}. If another instance is downstream,
+     *     this saga context belongs to the task of that instance, which then collects the requests too
      */
     private SubscriptionTask(CoreSubscriber<Object> downstream, SagaContext saga) {
         this.downstream = downstream;
@@ -137,8 +139,8 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
     public void clear() {}
 
     /**
-     * The global Reactor hooks that place a {@link SubscriptionTask} behind each operator that is assembled in a saga.
-     * They have no effect on threads and chains without a saga.
+     * The global Reactor hooks that place a {@link SubscriptionTask} downstream of each operator that is assembled in a
+     * saga. They have no effect on threads and chains without a saga.
      *
      * <p>Operators such as {@code flatMap} and {@code defer} assemble further operators while the chain runs, possibly
      * on a thread that has no saga. A thread is therefore marked while it runs a part of a saga's chain, and the
@@ -171,12 +173,15 @@ public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.
             }
         }
 
-        /** Observes an operator that is assembled in a saga. A {@link Callable} has no operators upstream. */
+        /**
+         * Observes an operator that is assembled in a saga. It skips a {@link Callable}, such as {@code Mono.just},
+         * which has no operators upstream.
+         */
         private static Publisher<Object> observe(Publisher<Object> operator) {
             return isInSaga() && !(operator instanceof Callable) ? ADD_SUBSCRIBER.apply(operator) : operator;
         }
 
-        /** Carries the mark to the thread that runs the work which a saga's chain passes to a scheduler. */
+        /** Wraps work that a saga's chain passes to a scheduler, so that the scheduler's thread is marked too. */
         private static Runnable onSchedule(Runnable work) {
             return isInSaga() ? () -> runInSagaChain(work) : work;
         }

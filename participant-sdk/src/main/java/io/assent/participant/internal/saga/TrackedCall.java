@@ -5,11 +5,13 @@ import io.assent.participant.saga.SagaContext;
 import java.util.Optional;
 
 /**
- * A request, step or nested saga whose result can still be lost on its way to the application, as when a circuit breaker
- * gives up or a response cannot be read. The {@link SagaTask tasks} that enclose the call report such a loss.
+ * A request, step or nested saga whose result can still be <i>lost</i> on its way to the application, as when a circuit
+ * breaker gives up or a response cannot be read. The {@link SagaTask tasks} that enclose the call report such a loss.
  *
- * <p>A call that has had an effect then becomes a {@link Doubt} of its {@link SagaWork}, and a call in progress remains
- * one. In both cases, the next equal call counts as its retry. This class is thread-safe.
+ * <p>A {@link Doubt} records that the effect of a call may differ from the result that the application has seen, and
+ * can cancel the saga. If the result of a call with an effect is lost, this class adds a doubt to the {@link SagaWork}.
+ * If the call is still in progress, any doubt that was added at its start remains. In both cases, the next equal call
+ * counts as its retry. This class is thread-safe.
  */
 final class TrackedCall {
 
@@ -33,13 +35,16 @@ final class TrackedCall {
         LOST
     }
 
-    /** What is known about the effect of a successful call. */
+    /**
+     * What is known about the effect of a successful call. A {@linkplain StepReceipts receipt} is the evidence that a
+     * step returns with its result.
+     */
     enum Success {
 
-        /** A step is in effect, so the loss of the result is a certain doubt. */
+        /** A step is known to have run, so losing the result causes a {@linkplain Doubt#certain certain} doubt. */
         WITH_RECEIPT,
 
-        /** The call may have reached a participant that has no receipts, or none at all. */
+        /** The call may have reached a participant that returns no receipts, or no participant at all. */
         WITHOUT_RECEIPT
     }
 
@@ -63,7 +68,8 @@ final class TrackedCall {
     }
 
     /**
-     * Adds a call that has succeeded to the context's work and tasks. It resolves the doubt about earlier attempts.
+     * Adds a call that has succeeded to the context's work and tasks. Its success resolves the doubt about earlier
+     * attempts, unless an enclosing task has been abandoned, so that this result is lost too.
      *
      * @param onLoss as for {@link #begin}
      */
@@ -105,7 +111,10 @@ final class TrackedCall {
                 : Optional.empty();
     }
 
-    /** Notes that the application does not receive the result. A call in progress keeps the doubt of its start. */
+    /**
+     * Notes that the application does not receive the result. A call in progress adds no doubt here, and keeps any
+     * doubt that was added at its start.
+     */
     synchronized void onResultLost(Doubt.Kind kind, String detail) {
         doubtIfApplied(kind, detail).ifPresent(doubt -> work.addOrReplaceDoubt(id, doubt));
         if (state == State.APPLIED || state == State.IN_PROGRESS) {

@@ -28,12 +28,16 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 
 /**
- * A response wrapper that reports the branches of a transactional request in the {@code Assent-Branch} header.
+ * A response wrapper that reports the branches of a transactional request in the {@code Assent-Branch} header. Each
+ * branch in that header is called a <i>member</i>.
  *
- * <p>The header is set just before the first byte can be sent, when the request's work is complete. The wrapper also
- * ensures that a commit cannot miss the branches if the header is lost in transit. If that cannot be guaranteed, it
- * replaces the response with an error. If more work is done after the response has been committed, it aborts the
- * transaction.
+ * <p>The header is set just before the first byte can be sent, when the request's work should be complete. If the
+ * request does more work after the response has been committed (in the servlet sense that its headers are sent), the
+ * wrapper aborts the transaction.
+ *
+ * <p>The header can be lost in transit, and the transaction could then commit without the branches. The wrapper
+ * therefore also makes them known to the coordinators, through an {@link Enlistment}. If that fails, it rolls back the
+ * work and replaces a successful response with an error.
  *
  * <p>This class is thread-safe, because the body may be written by a thread other than the request thread.
  */
@@ -47,11 +51,12 @@ final class BranchReportingResponse extends InterceptedResponse {
     private final ContextState state;
     private final LocalBranches local;
     private final Enlistment enlistment;
-    private final @Nullable ReleasedCallers releasedCallers;
+    private final @Nullable LegacyCallers legacyCallers;
 
     /**
-     * Whether the caller has asked for the list of branches to end with the item {@code end}. That tells a call without
-     * branches from one whose headers a gateway has removed, and carries parameters about the whole call.
+     * Whether the caller has asked for the list of branches to end with the <i>end marker</i>, the item {@code end}.
+     * The marker lets the caller distinguish a response without branches from one whose header a gateway has removed.
+     * It also carries the parameters that describe the whole call.
      */
     private final boolean expectsEndMarker;
 
@@ -60,10 +65,16 @@ final class BranchReportingResponse extends InterceptedResponse {
     /** The {@link #stableValue} when the header was last set, or null if it has not been set. */
     private @Nullable String reportedValue;
 
-    /** The parameters of {@code end} that {@link ReleasedCallers} need, or null until they are known. */
+    /**
+     * The end marker's parameters for callers of release 0.0.6 (see {@link LegacyCallers}). Empty if the caller needs
+     * none, and null until they have been computed.
+     */
     private @Nullable String endParameters;
 
-    /** Whether the work of a failed optional call was undone or kept, or null if the response reports neither. */
+    /**
+     * Whether the work of a failed optional call (one that the caller can commit without) was undone or kept, or null
+     * if the response reports neither.
+     */
     private OptionalWork.@Nullable Result optionalResult;
 
     /** Whether an error has replaced the application's response, whose body is then discarded. */
@@ -81,14 +92,14 @@ final class BranchReportingResponse extends InterceptedResponse {
             TransactionContext context,
             LocalBranches local,
             Enlistment enlistment,
-            @Nullable ReleasedCallers releasedCallers) {
+            @Nullable LegacyCallers legacyCallers) {
         super(response);
         this.request = request;
         this.context = context;
         this.state = ContextState.of(context);
         this.local = local;
         this.enlistment = enlistment;
-        this.releasedCallers = releasedCallers;
+        this.legacyCallers = legacyCallers;
         this.expectsEndMarker = request.getHeader(Headers.PATH) != null;
     }
 
@@ -107,6 +118,7 @@ final class BranchReportingResponse extends InterceptedResponse {
      * Sets the header, or verifies that the header already sent is still accurate. Also called when the request ends.
      *
      * @param status the response status, or {@link #UNKNOWN_STATUS}
+     * @return false if an error has replaced the application's response
      */
     @Override
     protected boolean beforeSending(int status) throws IOException {
@@ -124,7 +136,7 @@ final class BranchReportingResponse extends InterceptedResponse {
     private void reportChanges(int status) throws IOException {
         finishWork(status);
         if (endParameters == null) {
-            endParameters = releasedCallers == null ? "" : releasedCallers.parametersFor(request);
+            endParameters = legacyCallers == null ? "" : legacyCallers.parametersFor(request);
         }
         List<BranchMember> members = membersOrAbortIfTooMany();
         if (isCommitted()) {
@@ -171,7 +183,10 @@ final class BranchReportingResponse extends InterceptedResponse {
         enlistment.abort(abortMessage(status));
     }
 
-    /** Informs the coordinators, and returns a problem if the response must not indicate success. */
+    /**
+     * Asks the coordinators to abort if the transaction cannot commit, and otherwise enlists the branches. Returns a
+     * problem if that fails, in which case the response must not indicate success.
+     */
     private Optional<ProblemResponse> enlistOrAbort(int status, List<BranchMember> members) {
         if (context.isRollbackOnly()
                 || members.stream().anyMatch(branch -> branch.member().vote() == Vote.NO)) {
@@ -181,7 +196,10 @@ final class BranchReportingResponse extends InterceptedResponse {
         return optionalResult == OptionalWork.Result.UNDONE ? Optional.empty() : enlistment.complete();
     }
 
-    /** Names the first failure, which is that of a call to another service or else this service's own. */
+    /**
+     * Returns the message for the abort request. It names the failed call to another service that has caused the abort,
+     * or else this service's own failure.
+     */
     private String abortMessage(int status) {
         Optional<AbortReason> reason = context.rollbackOnlyReason();
         Optional<FailedCall> call = state.outgoing().causeOfAbort(RejectedWork.handlerFailure(request));
@@ -202,8 +220,8 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     /**
-     * Keeps or undoes the work of an optional call, which its caller can commit without. The status that the caller sees
-     * decides, even if the request fails after sending it.
+     * Keeps or undoes the work of an optional call, according to the status that the caller sees. Once a status has
+     * been sent, it applies even if the request fails afterwards.
      */
     private void keepOrUndo(OptionalWork work, int status) {
         int statusForCaller = isCommitted() ? getStatus() : status;
@@ -217,11 +235,12 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     /**
-     * Without {@code Assent-Undo}, work that has succeeded commits despite the error status, as a recorded decline
-     * must. The work is undone only if a part of it has failed, and only then does the header report a result.
+     * Handles an error response to an optional call without {@code Assent-Undo}. Work that has succeeded is kept,
+     * because the application may have stored its refusal, such as a declined payment. The work is undone only if a
+     * part of it has failed, and only then does the header report a result.
      */
     private void keepDespiteError(OptionalWork work) {
-        work.keep();
+        work.keepUnlessFailed();
         OptionalWork.Result result = work.beforeError();
         optionalResult = result == OptionalWork.Result.UNDONE ? result : null;
     }
@@ -249,7 +268,11 @@ final class BranchReportingResponse extends InterceptedResponse {
                 .orElse(value);
     }
 
-    /** Tells the caller if a query has used no changes, so that a service in a chain need not enlist its branches. */
+    /**
+     * Adds the parameter {@code unchanged} if the request has a safe method, such as GET, and none of the branches that
+     * it has used has changes. A caller that is itself a called service need not enlist the reported branches if every
+     * one of its calls has received this parameter (rule L9).
+     */
     private String withUnchanged(String value) {
         return expectsEndMarker && isQueryWithoutChanges() ? BranchField.unchanged(value) : value;
     }
@@ -292,8 +315,8 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     /**
-     * Returns the part of the header that must not change after it has been sent. {@link #setBranchHeader} adds the
-     * parameters for rejected work and for a query without changes.
+     * Returns the part of the header that must not change after it has been sent. It excludes the parameters of
+     * {@link #withRejection} and {@link #withUnchanged}.
      */
     private String stableValue(List<BranchMember> members) {
         String value = serialize(members);
@@ -302,7 +325,8 @@ final class BranchReportingResponse extends InterceptedResponse {
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }
-        TransactionId transaction = context.idIfBegun().orElseThrow(); // The context may have ended.
+        // Unlike id(), idIfBegun() also works after the context has ended.
+        TransactionId transaction = context.idIfBegun().orElseThrow();
         return list.isEmpty() ? "" : BranchField.withSubject(list, transaction) + Objects.toString(endParameters, "");
     }
 

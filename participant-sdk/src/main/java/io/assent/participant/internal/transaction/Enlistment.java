@@ -32,20 +32,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prevents a transaction from committing without the work of one received call, whose response may be lost or stripped
- * of its branch header (rule L9). The initiator would not list that call's branches in its commit request. If a retry of
- * the call then reported success, only half of the transaction would commit.
+ * Prevents a transaction from committing without the work of one received call (rule L9). The call's response may be
+ * lost, or stripped of its branch header. The initiator would then not list the call's branches in its commit request.
+ * If a retry of the call reported success, only half of the transaction would commit.
  *
  * <p>Before the response is sent, {@link BranchReportingResponse} therefore <em>enlists</em> the branches, which makes
- * them known to the coordinators, or aborts the transaction if one of them has rolled back. Only {@link #start} may
- * be called concurrently with the other methods.
+ * them known to the coordinators. If one of the branches has rolled back, it aborts the transaction instead. Only
+ * {@link #start} may be called concurrently with the other methods.
  */
 final class Enlistment {
 
     /** Long enough for an election and the start of a response, but short enough that the caller keeps waiting. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Beyond this, a request enlists on its own thread. */
+    /** When this many threads are busy, the thread that serves the call sends the enlistment request itself. */
     private static final int MAX_THREADS = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(Enlistment.class);
@@ -56,7 +56,7 @@ final class Enlistment {
     private final ReceivedCall call;
     private final Executor threads;
 
-    /** The enlistment request of each participant. One that the executor has discarded runs in {@link #complete}. */
+    /** The enlistment requests by participant ID. {@link #complete} runs a request that the executor has discarded. */
     private final Map<String, FutureTask<BranchView>> requests = new ConcurrentHashMap<>();
 
     private boolean aborted;
@@ -73,8 +73,8 @@ final class Enlistment {
     }
 
     /**
-     * Creates the executor for {@link #start}, which discards a task unless a thread is free. It has platform threads,
-     * because requests that pin their carriers could starve a virtual one.
+     * Creates the executor for {@link #start}. The executor discards a task unless a thread is free. It uses platform
+     * threads, because a virtual thread could starve while the application's requests pin all carrier threads.
      */
     static ExecutorService newExecutor() {
         return new ThreadPoolExecutor(
@@ -122,8 +122,8 @@ final class Enlistment {
     }
 
     /**
-     * Returns whether the caller already knows the branch. Enlisting is then unnecessary, because the initiator's count
-     * of responses must match the branch's count of calls (L8).
+     * Returns whether the caller already knows the branch, which then need not be enlisted. If the response is lost,
+     * the initiator counts fewer responses than the branch has executed calls, and the branch votes NO (L8).
      */
     private boolean isKnownToCaller(Member branch) {
         return call.live(branch.participant())
@@ -134,8 +134,9 @@ final class Enlistment {
     /**
      * Returns the branch's enlistment request. If there is none, this method creates one but does not start it.
      *
-     * <p>The request has a call count of zero, since the initiator is not known to have seen a response from the branch.
-     * The count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
+     * <p>The request has a call count of zero, since the initiator is not known to have seen a response from the
+     * branch. A count in the commit request replaces that zero. Without one, the count does not match the branch's
+     * calls, and the branch rejects the commit (L8).
      */
     private FutureTask<BranchView> requestFor(Member branch) {
         Member unseen = branch.withWork(branch.token(), 0).withVote(null);
@@ -189,7 +190,7 @@ final class Enlistment {
 
     /**
      * Asks the coordinators to abort, because an initiator that misses the NO vote could commit the other branches.
-     * Only the first call sends a request.
+     * Only the first invocation of this method sends a request.
      *
      * @return a problem if that request has failed, or if the transaction has already committed
      */

@@ -58,7 +58,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private final Supplier<LocalBranches> local;
     private final ExecutorService enlistmentThreads = Enlistment.newExecutor();
     private @Nullable URI fallback;
-    private @Nullable ReleasedCallers releasedCallers;
+    private @Nullable LegacyCallers legacyCallers;
 
     /**
      * Creates the filter.
@@ -106,8 +106,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
     }
 
     /**
-     * Serves the call, unless another instance holds its branch or this one is shutting down. In the latter case, it is
-     * turned away only if the caller has said that it can send the call again.
+     * Serves the call, or rejects it if another instance holds its branch. If this instance is shutting down and has no
+     * branch of the transaction, it also rejects the call, but only if the caller has said that it can send it again.
      */
     private void admit(
             TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
@@ -132,8 +132,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
     }
 
     /**
-     * Responds that nothing has been executed. The digests prove that this instance has received the call's credentials,
-     * which the target of a redirect to another origin has not.
+     * Responds that nothing has been executed, so that the caller sends the call again. The response has digests of the
+     * call's credentials, which prove that this instance has received them. An instance that the call has reached by a
+     * redirect to another origin does not receive the credentials, and so cannot compute the digests.
      */
     private void askToResend(TransactionContext context, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
@@ -152,8 +153,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
     }
 
     /** Sets the support for callers of an earlier release, which only a participant needs. */
-    public void setReleasedCallers(ReleasedCallers releasedCallers) {
-        this.releasedCallers = releasedCallers;
+    public void setLegacyCallers(LegacyCallers legacyCallers) {
+        this.legacyCallers = legacyCallers;
     }
 
     @Override
@@ -169,7 +170,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
         enlistEarlyIfRequired(context, request, enlistment);
         BranchReportingResponse reporting =
-                new BranchReportingResponse(request, response, context, branches, enlistment, releasedCallers);
+                new BranchReportingResponse(request, response, context, branches, enlistment, legacyCallers);
         propagateToCallables(context, request);
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR; // Applies if the application throws.
@@ -188,8 +189,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
     }
 
     /**
-     * Lets each branch enlist as soon as it has changes, if the caller cannot commit without the response. Any other
-     * caller may stop waiting and commit, which an early enlistment would prevent.
+     * Lets each branch enlist as soon as it has changes, if the caller has declared that it cannot commit without the
+     * response. Any other caller may stop waiting and commit without this call. A branch that had already enlisted
+     * would prevent that commit.
      */
     private static void enlistEarlyIfRequired(
             TransactionContext context, HttpServletRequest request, Enlistment enlistment) {
@@ -250,7 +252,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
         if (failure instanceof WorkOutsideBranchException
                 && response.isCommitted()
                 && response.containsHeader(HttpHeaders.CONTENT_LENGTH)) {
-            // The container would close the connection, which the caller may already be using for another request.
+            // The caller may already have the whole response, and be using the connection for another request. The
+            // container would close that connection if it received the exception.
             LOG.error("Rejected work after the response had been sent", failure);
             return true;
         }
@@ -269,6 +272,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 HeaderValues.PREPARE_NOW.equals(request.getHeader(Headers.PREPARE)),
                 branches.isEmpty() ? List.of() : BranchField.readLive(branches),
                 waiting.isEmpty() ? Set.of() : BranchField.readParticipants(waiting),
+                // The SDK never reads this component. It remains for the API of earlier releases.
                 request.getHeader(Headers.PATH) == null ? AnswerPath.UNTOLD : AnswerPath.UNPROVEN);
     }
 

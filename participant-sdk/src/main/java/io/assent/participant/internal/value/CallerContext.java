@@ -19,12 +19,12 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Captures the thread-bound values of the application's {@link ActionContext} beans, such as the tenant, and restores them
- * for work that runs later or on another thread.
+ * Captures the thread-bound values of the application's {@link ActionContext} beans, such as the tenant, and restores
+ * them for work that runs later or on another thread.
  *
- * <p>An action or a saga step stores them with its argument. If there are any, they precede the argument as a line that
- * consists of "@" and a JSON object, whose properties are the names of the beans. An earlier SDK cannot parse that, and so
- * leaves the action to an instance that can.
+ * <p>An action or a saga step stores the values together with its argument, as one <i>stored text</i>. If there are
+ * values, that text begins with a line that consists of "@" and a JSON object, which maps each bean's name to its
+ * value. The argument follows. An earlier SDK cannot parse that line, and so leaves the action to an instance that can.
  */
 public record CallerContext(ListableBeanFactory beans) {
 
@@ -94,10 +94,11 @@ public record CallerContext(ListableBeanFactory beans) {
     }
 
     /**
-     * Returns an executor that runs each task synchronously, with the values that this thread has now.
+     * Returns an executor that runs each task synchronously, with the values that the calling thread has now.
      *
-     * <p>It never binds them on this thread, because unbinding them after the task would remove the thread's own. If
-     * those have changed meanwhile, this thread waits while another one runs the task.
+     * <p>The executor never binds the values on the capturing thread, because unbinding them after the task would
+     * remove that thread's own values. If that thread submits a task while it still has the same values, it runs the
+     * task directly. Otherwise, it waits while another thread runs the task.
      */
     public Executor carry() {
         String stored = captureIfAvailable();
@@ -114,8 +115,9 @@ public record CallerContext(ListableBeanFactory beans) {
     }
 
     /**
-     * Captures the values, and leaves out that of a bean that throws. A bean may do so on a thread without its value, such
-     * as a scheduler's, and a task that ran on this thread would lack the value too.
+     * Returns a stored text with this thread's values and no argument. It omits the value of a bean that throws, as a
+     * bean may on a thread without its value, such as a scheduler's. That loses nothing, because a task that ran on
+     * this thread would lack the value too.
      */
     private String captureIfAvailable() {
         return prependTo("", context -> {
@@ -129,8 +131,8 @@ public record CallerContext(ListableBeanFactory beans) {
     }
 
     /**
-     * Runs a call on another thread that has only the captured values, and waits for it. That shows whether the call would
-     * also work later, when the SDK confirms an action that this thread has stored.
+     * Runs a call on another thread that has only the captured values, and waits for it. That shows whether the call
+     * would also work later, when the SDK confirms an action that this thread has stored.
      *
      * @throws java.util.concurrent.CompletionException if the call fails
      */

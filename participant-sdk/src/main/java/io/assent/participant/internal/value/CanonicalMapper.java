@@ -35,7 +35,7 @@ final class CanonicalMapper {
     /** Names the subtype of a sealed interface, and writes a time in the pattern of its {@code @JsonFormat}. */
     private static final AnnotationIntrospector FORMATTED_TIMES = annotationsOf(FallbackMapper.INSTANCE);
 
-    /** Overrides those patterns, which can drop a part of a time, and otherwise does the same. */
+    /** Like {@link #FORMATTED_TIMES}, but writes such a time as a number, because a pattern can drop a part of it. */
     private static final AnnotationIntrospector EXACT_TIMES =
             AnnotationIntrospector.pair(annotationsOf(ExactTimeMapper.INSTANCE), FORMATTED_TIMES);
 
@@ -45,15 +45,19 @@ final class CanonicalMapper {
     /** For {@link ValueHashes#earlierDigest}, which must also reproduce how release 0.0.9 wrote sets. */
     static final ObjectWriter FOR_EARLIER_DIGEST = CanonicalSetSerializer.withSeparateElements(FOR_DIGEST.writer());
 
-    /** For the first hash of a {@link ValueHashes#fingerprint}. */
+    /** For the first of the two hashes in a {@link ValueHashes#fingerprint}, which covers the value's JSON. */
     static final JsonMapper FOR_FINGERPRINT = create(EXACT_TIMES, new OnlyFields());
 
-    /** For the second hash, if {@link FieldDigest} has skipped a field that may hold data. */
+    /**
+     * For the second hash of a fingerprint, which covers the value's fields. {@link FieldDigest} appends this mapper's
+     * JSON if it has skipped a field that may hold data.
+     */
     static final JsonMapper FOR_FIELD_DIGEST = create(EXACT_TIMES, new OnlySettable());
 
     /**
-     * For the copy whose fields give the second hash. It calls only the getters that {@link #FOR_FINGERPRINT} calls, but
-     * keeps sets and nulls as they are, so that its JSON can be read back.
+     * For copying a value through JSON, because the second hash is computed from the fields of a copy. This mapper
+     * calls only the getters that {@link #FOR_FINGERPRINT} calls, but keeps sets and nulls as they are, so that its
+     * JSON can be read back.
      */
     static final JsonMapper FOR_COPY = ReadOnceMapper.INSTANCE
             .rebuild()
@@ -67,7 +71,7 @@ final class CanonicalMapper {
         return mapper.serializationConfig().getAnnotationIntrospector();
     }
 
-    /** Extends {@link ReadOnceMapper}, which sorts maps, and does not consume the application's streams. */
+    /** Creates a mapper from {@link ReadOnceMapper}, which already sorts maps and leaves streams unread. */
     private static JsonMapper create(AnnotationIntrospector annotations, ValueSerializerModifier propertyFilter) {
         return ReadOnceMapper.INSTANCE
                 .rebuild()
@@ -79,7 +83,7 @@ final class CanonicalMapper {
                 .build();
     }
 
-    /** Treats a property as computed if the class has no field of the same name. */
+    /** Omits computed properties, which it recognizes by the lack of a field with the same name. */
     private static final class OnlyFields extends ValueSerializerModifier {
 
         @Override
@@ -90,7 +94,8 @@ final class CanonicalMapper {
                     .filter(property -> fields.contains(property.getInternalName()))
                     .map(BeanPropertyDefinition::getName)
                     .toList();
-            // If a field is left over, any other property could be its getter, whose data the hash must include.
+            // If a field has no property of its name, a property that looks computed could be that field's getter.
+            // All properties are then kept, because the hash must include the field's data.
             boolean everyFieldHasProperty = backedByField.size() == fields.size();
             if (everyFieldHasProperty) {
                 properties.removeIf(property -> !backedByField.contains(property.getName()));
@@ -108,7 +113,10 @@ final class CanonicalMapper {
         }
     }
 
-    /** Treats a property as computed if JSON cannot set it. The entries of a {@code @JsonAnyGetter} are kept. */
+    /**
+     * Omits computed properties, which it takes to be those that JSON cannot set. The entries of a
+     * {@code @JsonAnyGetter} are kept.
+     */
     private static final class OnlySettable extends ValueSerializerModifier {
 
         @Override

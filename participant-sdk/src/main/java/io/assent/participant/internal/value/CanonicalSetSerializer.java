@@ -36,8 +36,9 @@ final class CanonicalSetSerializer extends StdSerializer<Set<?>> {
     }
 
     /**
-     * Returns a writer that treats each element of a set as a separate document, as release 0.0.9 did. An element then
-     * ignores the object IDs that are already assigned. If it refers back to its owner, it repeats the whole value.
+     * Returns a writer that treats each element of a set as a separate document, as release 0.0.9 did. Such a document
+     * does not know the object IDs that Jackson has already assigned. If an element refers back to the object that
+     * holds the set, that object is therefore written again in full, instead of as its ID.
      */
     static ObjectWriter withSeparateElements(ObjectWriter writer) {
         return writer.withAttribute(Flag.SEPARATE_ELEMENTS, true);
@@ -45,8 +46,9 @@ final class CanonicalSetSerializer extends StdSerializer<Set<?>> {
 
     @Override
     public void serialize(Set<?> set, JsonGenerator output, SerializationContext context) {
-        // Sorting writes each element with a generator of its own. A cycle through nested sets would therefore never
-        // reach Jackson's depth limit, and would overflow the stack.
+        // A set inside another set is left unsorted, unless it has only simple values. Sorting writes each element with
+        // a new generator, which counts the depth from zero. A cycle through nested sets would therefore never reach
+        // Jackson's depth limit, and would overflow the stack.
         boolean mayContinueCycle = Flag.INSIDE_SET.isSetIn(context) && !hasOnlySimpleValues(set);
         if (mayContinueCycle) {
             context.writeValue(output, set.toArray());
@@ -67,7 +69,9 @@ final class CanonicalSetSerializer extends StdSerializer<Set<?>> {
                 .toList();
     }
 
-    /** Writes the element in the context of its owner, so that an object with an assigned ID appears as that ID. */
+    /**
+     * Writes the element in the context of the whole value, so that an object with an assigned ID appears as that ID.
+     */
     private static String textInContext(@Nullable Object element, SerializationContext context) {
         Object outer = context.getAttribute(Flag.INSIDE_SET);
         context.setAttribute(Flag.INSIDE_SET, true);

@@ -24,13 +24,16 @@ import org.springframework.util.ReflectionUtils;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Compares a value with the copy that was read back from its JSON, to detect data that storing it would lose. It compares
- * field by field, and includes the classes. The application's {@code equals} methods are not trusted, because they often
- * ignore fields. A list, set or map may change its implementation. An instance serves one comparison.
+ * Compares a value with the copy that was read back from its JSON, to detect data that storing it would lose. It
+ * compares field by field, and includes the classes. The application's {@code equals} methods are not trusted, because
+ * they often ignore fields. A list, set or map may change its implementation. An instance serves one comparison.
  */
 public final class DeepComparison {
 
-    /** The pairs that are equal or being compared, so that a cycle ends. */
+    /**
+     * Maps each value to its copy while the two are being compared or once they have proved equal. This ends the
+     * recursion in a cyclic structure.
+     */
     private final IdentityHashMap<Object, Object> assumedEqual = new IdentityHashMap<>();
 
     /** Selects the pairs of a value and its copy that count as equal without a comparison. */
@@ -115,7 +118,10 @@ public final class DeepComparison {
                 .map(entry -> compare(path + "[]", entry.getValue(), copy.get(entry.getKey()), Object.class)));
     }
 
-    /** A set may become a list, or the reverse, only if the declared type is a collection, and not one like Object. */
+    /**
+     * Returns whether the copy is an acceptable kind of collection. A set may become a list, or the reverse, only if
+     * the declared type is a collection type, as opposed to a general type such as {@code Object}.
+     */
     private static boolean canStandFor(Collection<?> copy, Collection<?> value, Class<?> declared) {
         return Iterable.class.isAssignableFrom(declared) || (value instanceof Set) == (copy instanceof Set);
     }
@@ -136,7 +142,8 @@ public final class DeepComparison {
         if (StateFields.isOpen(value.getClass())) {
             return compareFields(path, value, copy);
         }
-        // Some classes of the JDK, such as AtomicLong, have no equals method.
+        // The fields are closed to the SDK, as in the JDK's classes. Some of those, such as AtomicLong, do not override
+        // equals either.
         return overridesEquals(value.getClass())
                 ? changedUnless(value.equals(copy), path)
                 : compareText(path, value, copy);
@@ -159,7 +166,8 @@ public final class DeepComparison {
         }
         List<@Nullable Object> unpaired = new ArrayList<>(copies);
         for (Object element : elements) {
-            // Except in a set, the copies are in the order of the elements, so the next one is the first that is left.
+            // A set's copies can be in any order. In another collection, the first unpaired copy belongs to this
+            // element.
             int index = copies instanceof Set ? indexOfCopy(element, unpaired) : 0;
             Object copy = unpaired.remove(index);
             Optional<String> difference = compare(path + "[]", element, copy, Object.class);
@@ -171,8 +179,9 @@ public final class DeepComparison {
     }
 
     /**
-     * Finds the copy of a set's element, whose position can differ if a class such as HashSet is declared. Without a match,
-     * it returns the first position, so that the caller reports a difference.
+     * Returns the index of the copy of a set's element. The order of the copies can differ if the declared type is a
+     * class such as {@code HashSet}. If no copy matches, it returns 0, so that the caller compares the element with the
+     * first copy and reports the difference.
      */
     private int indexOfCopy(@Nullable Object element, List<@Nullable Object> copies) {
         int equal = copies.indexOf(element);

@@ -18,18 +18,23 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Hashes the {@link StateFields} of a value that was read from JSON, and so what a {@link DeepComparison} would compare.
- * That is the second hash of a {@linkplain ValueHashes#fingerprint fingerprint}. It visits each object once.
+ * Computes the second hash of a {@linkplain ValueHashes#fingerprint fingerprint}, from the {@link StateFields} of a
+ * value that was read from JSON. These are the fields that a {@link DeepComparison} would compare. An instance hashes
+ * one value, and visits each of its objects once.
  *
- * <p>The hashes are stored. If these rules changed, a retry could fail to match the record of an earlier release.
+ * <p>The hashes are stored. If this algorithm changed, a retry could fail to match the record of an earlier release.
  */
 final class FieldDigest {
 
+    /** The default values of primitive fields, as text. */
     private static final Set<String> DEFAULTS = Set.of("false", "0", "0.0");
 
     private final JsonMapper json;
 
-    /** The digest of each visited object. While an object is being visited, its depth stands in, so that a cycle ends. */
+    /**
+     * The digest of each visited object. While an object is still being visited, its entry is a placeholder with its
+     * depth. A cyclic reference to the object receives that placeholder, which ends the recursion.
+     */
     private final IdentityHashMap<Object, String> digests = new IdentityHashMap<>();
 
     private int depth;
@@ -44,7 +49,8 @@ final class FieldDigest {
     static String of(@Nullable Object value, JsonMapper json) {
         FieldDigest fields = new FieldDigest(json);
         String digest = fields.digest(value);
-        // An ignored field can hold the data of other properties, as the map of a @JsonAnyGetter does.
+        // A skipped field can hold the data of other properties, as the ignored map of a @JsonAnyGetter does. The
+        // value's JSON is then appended, so that the result covers that data too.
         return fields.skippedField ? digest + CanonicalMapper.FOR_FIELD_DIGEST.writeValueAsString(value) : digest;
     }
 
@@ -90,7 +96,10 @@ final class FieldDigest {
         return elements.stream().map(this::digest).toList();
     }
 
-    /** Leaves out the fields that are null, zero or false, because another release may lack them. */
+    /**
+     * Returns the name and digest of each field. A field that is null, zero or false is left out, so that the hash is
+     * the same in a release of the application that lacks the field.
+     */
     private List<String> fieldsOf(Object value) {
         List<String> fields = new ArrayList<>();
         List<Field> state = StateFields.of(value.getClass());
@@ -105,7 +114,11 @@ final class FieldDigest {
         return sorted(fields);
     }
 
-    /** The fields of a superclass such as {@code Date} count as skipped. Those of the JDK's containers hold the elements. */
+    /**
+     * Sets {@link #skippedField} if the value has an instance field that is not hashed, even one inherited from a JDK
+     * class such as {@code Date}. The fields of the JDK's collections and maps do not count, because they hold the
+     * elements, which {@link #describe} hashes.
+     */
     private void noteSkippedFields(Object value, List<Field> hashed) {
         boolean container = value instanceof Collection || value instanceof Map;
         ReflectionUtils.doWithFields(

@@ -25,10 +25,10 @@ import tools.jackson.databind.module.SimpleModule;
  * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared
  * type.
  *
- * <p>A compensation or an action may read its value days later, when a loss can no longer be corrected. Each write
- * therefore reads its text back at once, and compares that copy with the value in a {@link DeepComparison}. Before it
- * rejects a value, the codec tries mappers for special cases: {@link ExactTimeMapper}, {@link ReadOnlyMappers} and {@link
- * FallbackMapper}.
+ * <p>A compensation or an action may read its value days later, when data that the JSON has dropped can no longer be
+ * recovered. Each write therefore reads its text back at once, and compares that copy with the value in a
+ * {@link DeepComparison}. Before it rejects a value, the codec tries mappers for special cases:
+ * {@link ExactTimeMapper}, {@link ReadOnlyMappers} and {@link FallbackMapper}.
  *
  * @param json the ordinary mapper, from {@link #newMapper}
  * @param description names the value in error messages
@@ -70,7 +70,10 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         return writeWithAnyMapper(value, DeepComparison::exact);
     }
 
-    /** Returns as much of the value as JSON can hold. This is for generated values, such as timestamps. */
+    /**
+     * Returns as much of the value as JSON can hold. This is for a value to which a flush has added generated data,
+     * such as timestamps.
+     */
     public String writeApproximately(@Nullable Object value) {
         try {
             return write(value);
@@ -80,7 +83,8 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     }
 
     /**
-     * Writes with the ordinary mapper, and if that loses data, with others whose text the ordinary one can read.
+     * Writes with the ordinary mapper. If the value is rejected, tries other mappers whose text the ordinary one can
+     * read.
      *
      * @param comparison creates a new comparison for each attempt
      */
@@ -125,8 +129,9 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     private void requireFaithfulCopy(@Nullable Object value, String text, Supplier<DeepComparison> comparison) {
         LostProperties properties = new LostProperties();
         Object copy = json.readerFor(type).withHandler(properties).readValue(text);
-        // Writing the value has called its getters, which may have initialized lazy fields. findLost does the same to
-        // the copy. It must precede the comparison, which would otherwise report those fields as a difference.
+        // findLost must precede the comparison. Writing the value has called its getters, which may have initialized
+        // lazy fields. findLost writes the copy, and so initializes the same fields there. The comparison would
+        // otherwise report them as a difference.
         List<String> lost = findLost(properties, text, copy);
         Optional<String> difference = comparison.get().findDifference(value, copy, type.getRawClass());
         if (difference.isPresent() || !lost.isEmpty()) {
@@ -139,28 +144,30 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     private String writeWithFallback(@Nullable Object value, Supplier<DeepComparison> comparison) {
         String text = fallback().writeWithAnyMapper(value, comparison);
-        // A later read tries the ordinary mapper first. This checks that it will get as far as the fallback.
+        // A later read tries the ordinary mapper first, and uses the fallback only if Jackson rejects the type. Reading
+        // the text now checks that it does not fail in some other way.
         Object unused = read(text);
         return text;
     }
 
     /**
-     * Returns the value as JSON, or empty if it cannot be restored. This is for a value that no compensation takes, so
-     * a number without a declared type may change its class.
+     * Returns the value as JSON, or empty if it cannot be restored. This is for a value that no compensation receives,
+     * so the check is less strict than in {@link #write}: a number without a declared type may be read back as another
+     * class, such as a {@code Long} as an {@code Integer}.
      */
     public Optional<String> writeIfRestorable(@Nullable Object value) {
         return tryWrite(value, () -> new DeepComparison(JsonCodec::isSameNumber));
     }
 
     /**
-     * Acts like {@link #writeIfRestorable}, for a value that is only compared with another, and so may lack its
-     * write-only properties.
+     * Acts like {@link #writeIfRestorable}, but also allows the JSON to lack write-only properties. This is for a value
+     * that is only compared with another.
      */
     public Optional<String> writeIfComparable(@Nullable Object value) {
         return tryWrite(value, JsonCodec::ignoringWriteOnly);
     }
 
-    /** Returns whether a copy has all the data of the value that {@link #writeIfComparable} would require. */
+    /** Returns whether the copy equals the value, by the comparison that {@link #writeIfComparable} uses. */
     boolean isComparableCopy(@Nullable Object value, @Nullable Object copy) {
         return ignoringWriteOnly()
                 .findDifference(value, copy, type.getRawClass())
@@ -198,7 +205,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     /**
      * Reads a value that this or another release has written.
      *
-     * @throws IllegalStateException if the value would lack stored data
+     * @throws IllegalStateException if the text does not fit the type, or has data that the type would drop
      */
     public @Nullable Object read(String text) {
         try {
@@ -244,7 +251,10 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
                         .isEmpty();
     }
 
-    /** Writes the value that was read from the text, and returns the names of the properties that it has lost. */
+    /**
+     * Returns the names of the properties that were lost when the value was read from the text. To find them, it writes
+     * the value again and compares the two texts.
+     */
     private List<String> findLost(LostProperties properties, String text, @Nullable Object value) {
         String rewritten = json.writerFor(type).writeValueAsString(value);
         return rewritten.equals(text) ? List.of() : properties.find(json.readTree(text), json.readTree(rewritten));

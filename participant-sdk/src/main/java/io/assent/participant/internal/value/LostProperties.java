@@ -14,12 +14,15 @@ import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.deser.DeserializationProblemHandler;
 
 /**
- * Finds the properties of one stored JSON value that its type no longer reads, as after a deployment has renamed one.
- * {@link JsonCodec} passes an instance to Jackson, which reports the unknown properties while it reads, and then calls
- * {@link #find}.
+ * Finds the properties of one stored JSON value that its Java type no longer reads, as after a deployment has renamed
+ * one. {@link JsonCodec} passes an instance to Jackson, which reports the unknown properties while it reads. The codec
+ * then writes the value as JSON again, and passes both versions to {@link #find}.
  */
 final class LostProperties extends DeserializationProblemHandler {
 
+    /**
+     * The names of the properties that Jackson could not assign. A null is left out, because it has no data to lose.
+     */
     private final Set<String> unknown = new TreeSet<>();
 
     @Override
@@ -44,10 +47,11 @@ final class LostProperties extends DeserializationProblemHandler {
     /**
      * Returns the names of the lost properties. An unknown property is lost if the type no longer writes it.
      *
-     * <p>One that the type still writes comes from a getter. Its value may depend on the time, so a change alone is no
-     * loss. It counts only if the type also has a new property, to which the getter's source may have been renamed.
+     * <p>An unknown property that the type still writes is computed by a getter. The getter's result may depend on the
+     * time, so a changed value alone is no loss. A changed value counts as lost only if the type also writes a new
+     * property, because the field from which the getter computes its result may then have been renamed.
      *
-     * @param rewritten the JSON of the value that was read from the stored JSON
+     * @param rewritten the result of reading the stored JSON into the type and writing it again
      */
     List<String> find(JsonNode stored, JsonNode rewritten) {
         Set<String> storedNames = names(stored).collect(Collectors.toSet());

@@ -23,12 +23,15 @@ import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.jdk.IterableSerializer;
 
 /**
- * Writes null in place of iterators, streams and other parts of a value that may be readable only once. Writing those
- * would take their content away from the application.
+ * Provides a mapper that writes null in place of iterators, streams and other parts of a value that may be readable
+ * only once. Writing such a part would take its content away from the application.
  */
 final class ReadOnceMapper {
 
-    /** A supplier, such as Spring Data's {@code Lazy}, may keep the value of its first evaluation. */
+    /**
+     * The types that may be readable only once. They include suppliers, because one such as Spring Data's {@code Lazy}
+     * keeps the value of its first evaluation, which would then precede the application's changes.
+     */
     private static final List<Class<?>> TYPES =
             List.of(Iterator.class, BaseStream.class, InputStreamSource.class, Blob.class, Clob.class, Supplier.class);
 
@@ -47,11 +50,15 @@ final class ReadOnceMapper {
         try {
             INSTANCE.writer().withAttribute(Omission.class, found).writeValue(Writer.nullWriter(), value);
         } catch (JacksonException e) {
-            return found.get(); // The ordinary mapper stops at the same place.
+            return found.get(); // An ordinary write would fail at the same place, and so would reach no later part.
         }
         return found.get();
     }
 
+    /**
+     * Selects the values to omit: an {@code Iterable} that Jackson would iterate over although it is not a collection,
+     * and an instance of one of the {@link #TYPES} that is neither a record nor an enum constant.
+     */
     private static final class Selection extends ValueSerializerModifier {
 
         @Override
@@ -66,6 +73,7 @@ final class ReadOnceMapper {
         }
     }
 
+    /** Writes null, and sets the flag that {@link #findsPartOf} passes as an attribute of the writer. */
     private static final class Omission extends ValueSerializer<Object> {
 
         @Override

@@ -17,13 +17,19 @@ import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 
 /**
- * The mappers that {@link JsonCodec} tries for a value with a {@code READ_ONLY} property that is derived from others. The
- * codec's own mapper reads every such property back, because it may be a generated ID. That fails if the property has a
- * form that cannot be read, and these mappers then leave it to the value's class to derive it again.
+ * The mappers that {@link JsonCodec} tries for a value with a {@code READ_ONLY} property that its class derives from
+ * other properties.
+ *
+ * <p>Unlike Jackson by default, the codec's ordinary mapper reads every {@code READ_ONLY} property back, because it may
+ * be a generated ID. That fails if Jackson can write the property but not read it. The mappers here ignore such
+ * properties, and rely on the value's class to derive them again.
  */
 final class ReadOnlyMappers {
 
-    /** Leaves out {@code READ_ONLY} properties. The codec stores that text only if the copy has derived them again. */
+    /**
+     * Writes JSON without the {@code READ_ONLY} properties. The codec reads that JSON back, and stores it only if the
+     * resulting object has derived them again.
+     */
     static final JsonMapper OMITTING_WRITER = ExactTimeMapper.INSTANCE
             .rebuild()
             .addModule(new SimpleModule("without-read-only").setSerializerModifier(new Omission()))
@@ -38,8 +44,10 @@ final class ReadOnlyMappers {
     private ReadOnlyMappers() {}
 
     /**
-     * Reads a text that contains these properties, as release 0.0.8 wrote it. Returns empty unless the value then has all
-     * the stored properties.
+     * Reads JSON that contains {@code READ_ONLY} properties, as release 0.0.8 wrote it, and lets the value's class
+     * derive them.
+     *
+     * @return the value, or empty if the text cannot be read or writing the value again yields different JSON
      */
     static Optional<Object> readAndDerive(String text, JavaType type) {
         try {

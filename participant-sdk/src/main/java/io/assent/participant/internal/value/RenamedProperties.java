@@ -8,18 +8,23 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Detects a renamed property in a stored event. The application's own mapper reads such an event, and reports no unknown
- * properties, so this class compares the stored JSON with that of the object that was read. A rename shows as a property
- * whose value is gone, beside a new one that is empty. A property that is only removed or only added is accepted.
+ * Detects that a property of an event has been renamed since the event was stored. The application's own mapper reads
+ * the event and reports no unknown properties. This class therefore compares the stored JSON with the JSON of the
+ * object that was read from it.
+ *
+ * <p>After a rename, the stored value is missing from that object, and a new property is empty: null, false, zero, or
+ * an empty string, array or object. A property that is only removed or only added is accepted.
  */
 public final class RenamedProperties {
 
     private RenamedProperties() {}
 
     /**
-     * Compares the two texts at every depth.
+     * Compares the two JSON trees at every depth.
      *
-     * @throws IllegalStateException if one property is lost and a new one is empty
+     * @param stored the JSON that was stored
+     * @param read the JSON of the object that was read from it
+     * @throws IllegalStateException if an object has lost a stored value and has a new property that is empty
      */
     public static void requireNone(JsonNode stored, JsonNode read) {
         List<JsonNode> newValues = read.propertyStream()
@@ -30,6 +35,7 @@ public final class RenamedProperties {
             if (read.has(name)) {
                 requireNone(value, read.path(name));
             } else if (!value.isNull()) {
+                // Removing the match keeps one new property from accounting for two stored ones.
                 boolean readUnderNewName = newValues.remove(value);
                 if (!readUnderNewName && newValues.stream().anyMatch(RenamedProperties::isEmpty)) {
                     throw new IllegalStateException("The value would lose its property \"" + name + "\"");
@@ -41,7 +47,10 @@ public final class RenamedProperties {
         }
     }
 
-    /** The elements of a set can change their order, so those that are read back unchanged are not compared. */
+    /**
+     * Compares the elements of two arrays in pairs. Elements that occur in both arrays are left out first, because a
+     * set can change its order when it is read.
+     */
     private static void requireNoneInElements(JsonNode stored, JsonNode read) {
         List<JsonNode> before = changedElements(stored, read);
         List<JsonNode> after = changedElements(read, stored);

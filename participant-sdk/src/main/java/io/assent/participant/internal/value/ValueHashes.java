@@ -14,21 +14,25 @@ import tools.jackson.databind.ObjectWriter;
 /**
  * Computes the hashes by which a saga step recognizes a retry with the same argument, without storing that argument.
  *
- * <p>Instances of different releases share the records, so there are three kinds:
+ * <p>Instances with different releases of the SDK share the step records, so there are three kinds of hash:
  *
  * <ul>
  *   <li>This release stores and compares the {@link #fingerprint}.
  *   <li>It also stores the {@link #digest}, which release 0.0.9 compares.
- *   <li>It compares the {@link #earlierDigest} if an earlier release has written the record, without a fingerprint.
+ *   <li>It compares the {@link #earlierDigest} if the record has no fingerprint, because an earlier release wrote it.
  * </ul>
  *
- * @param salt empty for the digest that releases up to 0.0.8 stored
+ * @param salt the random text that is hashed with the value and stored with the digest. It is empty for a record of a
+ *     release up to 0.0.8, which used no salt
  */
 public record ValueHashes(JsonCodec codec, String salt) {
 
     /**
-     * Returns a hash of the value's canonical JSON, and one of its fields if it survives a round trip through JSON. The
-     * first can differ in a retry if a getter depends on the time, and the second if a deployment has renamed a field.
+     * Returns one or two hashes. The first covers the value's canonical JSON. The second covers its fields, and is
+     * present only if the value survives a round trip through JSON.
+     *
+     * <p>A retry needs to {@linkplain #matches match} only one of them. The first can differ in a retry if a getter
+     * depends on the time, and the second if a deployment has renamed a field.
      */
     public List<String> fingerprint(@Nullable Object value) {
         String json = hash(canonicalText(value, CanonicalMapper.FOR_FINGERPRINT.writer()));
@@ -39,13 +43,16 @@ public record ValueHashes(JsonCodec codec, String salt) {
         try {
             return codec.isReadableOnce(value) ? Optional.empty() : fieldsOfCopy(value);
         } catch (RuntimeException | AssertionError | StackOverflowError e) {
-            return Optional.empty(); // The application's own code cannot build a copy, and need not be able to.
+            return Optional.empty(); // The application's class need not support a round trip through JSON.
         }
     }
 
     /**
-     * Hashes the fields of a copy, unless that differs from the value. The step has yet to receive the value, so its
-     * computed getters must not run: one could consume a stream, or cache a total that the step is about to change.
+     * Copies the value through JSON and hashes the fields of the copy. Returns empty if the JSON is too long, or if the
+     * copy differs from the value.
+     *
+     * <p>The writer skips computed getters, because the step has yet to receive the value. Such a getter could consume
+     * a stream, or cache a total that the step is about to change.
      */
     private Optional<String> fieldsOfCopy(@Nullable Object value) {
         ObjectWriter writer = CanonicalMapper.FOR_COPY.writerFor(codec.type());
@@ -81,8 +88,9 @@ public record ValueHashes(JsonCodec codec, String salt) {
     }
 
     /**
-     * Returns two JSON texts in a row. That for the declared type names a subtype, and that for the actual class has the
-     * subtype's properties. Usually both are the same, and the stored hashes depend on that repetition.
+     * Returns the value's JSON for its declared type, followed by its JSON for its actual class. For a subtype, the
+     * first text names the subtype, and the second has the subtype's properties. Usually the two are equal. The
+     * repetition must stay even then, because the stored hashes include it.
      */
     private String canonicalText(@Nullable Object value, ObjectWriter writer) {
         String asDeclared = textOf(value, writer.forType(codec.type()));

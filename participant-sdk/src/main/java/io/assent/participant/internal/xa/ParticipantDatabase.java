@@ -61,7 +61,7 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param tableSchema the schema of the participant's tables, or null to look for them
      * @param connections how many branches may be live at once, or null to follow the application's pool
      * @param timeout the time limit of XA calls and of the SDK's own statements
-     * @param bypassWrappers whether to accept a wrapper that cannot apply in a branch
+     * @param bypassWrappers whether to start although branches would bypass a wrapper of the data source
      * @param pollLockWaits whether to read the database's lock waits
      * @param declaresOnlySteps whether the service declares saga steps and no branches
      */
@@ -79,10 +79,10 @@ public final class ParticipantDatabase implements AutoCloseable {
      *
      * @param resource its branches
      * @param ledger its records of the coordinator groups that it has worked with, and of their horizons
-     * @param access creates the access of a unit of work to its branch
+     * @param access creates the view that a unit of work has of its branch's connection
      * @param tables its records of branches
-     * @param waits the waits of its branches
-     * @param sql the access of features that have tables of their own
+     * @param waits reports what its branches are waiting for, so that deadlocks can be detected
+     * @param sql runs the SQL of features that have tables of their own, such as sagas
      */
     public record Opened(
             BranchResource resource,
@@ -140,8 +140,9 @@ public final class ParticipantDatabase implements AutoCloseable {
     }
 
     /**
-     * Lets a lazy proxy learn its defaults from an ordinary connection. It would otherwise remember those of the first
-     * branch, and later local transactions would never switch auto-commit off.
+     * Lets a {@link LazyConnectionDataSourceProxy} learn its defaults from an ordinary connection. The proxy would
+     * otherwise remember the settings of the first branch's connection, and later local transactions would never switch
+     * auto-commit off.
      */
     public static void initializeLazyProxy(DataSource bean) {
         LazyConnectionDataSourceProxy lazy = DataSourceChain.unwrap(bean, LazyConnectionDataSourceProxy.class);
@@ -156,7 +157,8 @@ public final class ParticipantDatabase implements AutoCloseable {
 
     /**
      * Returns whether the data source is known not to lead to a participant's database. Call this only after every
-     * participant's database has been {@linkplain #open opened}, because its data source seems unrelated until then.
+     * participant's database has been {@linkplain #open opened}. Until then, a participant's data source is not bound
+     * to that participant, and would be reported as unrelated too.
      */
     public static boolean isUnrelated(DataSource dataSource) {
         if (DataSourceChain.isRouting(dataSource)) {
@@ -230,8 +232,8 @@ public final class ParticipantDatabase implements AutoCloseable {
     }
 
     /**
-     * Returns local transactions on the application's pool. Their work can wait for the application's locks, and so must
-     * not occupy the spare connections of the SDK's pool, which recovery needs.
+     * Returns local transactions on the application's pool. Their work can wait for the application's locks, and so
+     * must not occupy the spare connections of the SDK's pool, which recovery needs.
      */
     private LocalTransactions onApplicationPool() {
         DataSource guarded = new DelegatingDataSource(dataSource.target()) {
@@ -250,7 +252,7 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param hasFallback whether coordinators may send this instance's requests to another instance
      * @throws StartupRefusedException if the tables are missing, or other instances could not see them
      */
-    public void prepareTables(Schema schema, Schema.Tables tables, String records, boolean hasFallback)
+    public void setUpTables(Schema schema, Schema.Tables tables, String records, boolean hasFallback)
             throws SQLException {
         String url = Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
         if (hasFallback && EMBEDDED_H2.matcher(url).lookingAt()) {

@@ -345,5 +345,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
         assertThat(answer.body()).isEqualTo("worked");
         assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
         assertThat(rolledBack.contexts).hasSize(1);
+        awaitEndOfRequests();
+        assertThat(coordinatorRequests()).containsExactly("branches", "abort");
     }
 }

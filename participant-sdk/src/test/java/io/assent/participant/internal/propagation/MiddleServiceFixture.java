@@ -1,6 +1,7 @@
 package io.assent.participant.internal.propagation;
 
 import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
@@ -10,9 +11,15 @@ import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.transaction.ReleasedCallers;
+import io.assent.participant.internal.transaction.LegacyCallers;
 import io.assent.protocol.Member;
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,7 +29,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -32,6 +41,8 @@ import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 import org.springframework.http.ResponseEntity;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.web.SecurityFilterChain;
@@ -70,6 +81,9 @@ abstract class MiddleServiceFixture {
     @Autowired
     RollbackRecorder rolledBack;
 
+    @Autowired
+    private RequestCounter requests;
+
     @DynamicPropertySource
     static void coordinators(DynamicPropertyRegistry registry) {
         registry.add("assent.coordinators", COORDINATOR::url);
@@ -83,6 +97,32 @@ abstract class MiddleServiceFixture {
         rolledBack.contexts.clear();
         rolledBack.shuttingDown = false;
         DOWNSTREAM.respondWithBranches(B + ";token=\"b\";calls=1");
+    }
+
+    /** A request can call the coordinator after its response has been sent, which the next test must not see. */
+    @AfterEach
+    void awaitEndOfRequests() {
+        await().pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> requests.inProgress.get() == 0);
+    }
+
+    /** Counts the requests that have not yet left the SDK's filters. */
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    static final class RequestCounter implements Filter {
+        final AtomicInteger inProgress = new AtomicInteger();
+
+        @Override
+        public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+                throws IOException, ServletException {
+            inProgress.incrementAndGet();
+            try {
+                chain.doFilter(request, response);
+            } finally {
+                inProgress.decrementAndGet();
+            }
+        }
     }
 
     /** Holds the code that handles a request. Each test sets its own. */
@@ -128,9 +168,14 @@ abstract class MiddleServiceFixture {
         }
 
         @Bean
-        ReleasedCallers releasedCallers() {
-            return new ReleasedCallers(
+        LegacyCallers legacyCallers() {
+            return new LegacyCallers(
                     "middle", () -> Optional.of(LOCAL_BRANCH.member().endpoint()));
+        }
+
+        @Bean
+        RequestCounter requestCounter() {
+            return new RequestCounter();
         }
 
         @Bean

@@ -19,11 +19,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges batches with one coordinator. This class is thread-safe.
+ * Exchanges batches with one coordinator. The response to a batch is a stream of JSON lines, with one <i>final</i> line
+ * for each request. This class is thread-safe.
  *
- * <p>A request that offers an inline commit is always sent as a batch, if need be alone, because only that response can
- * have an interim line. The caller commits its local branch on that line, and then waits for the final one (rule L11). The
- * acknowledgement travels with a later batch, so no line waits for it, and a gateway that buffers them delays nothing else.
+ * <p>A commit request can offer an <i>inline commit</i> (rule L11). The coordinator may then send an <i>interim</i>
+ * line, on which the caller commits its local branch before it waits for the final line. Only the response to a batch
+ * can have an interim line, so such a request is sent as a batch even if it is alone.
+ *
+ * <p>The acknowledgement of an inline commit travels with a later batch, and the coordinator sends the final line
+ * without waiting for it. A gateway that buffers the response therefore delays only the local commit.
  */
 final class BatchChannel {
 
@@ -45,8 +49,8 @@ final class BatchChannel {
     private final PendingAcknowledgements acknowledgements;
 
     /**
-     * Runs the senders and one timer. Uses platform threads, because callers that pin their carriers could
-     * starve a virtual one.
+     * Runs the senders and the timer for acknowledgements. Uses platform threads, because waiting callers that pin
+     * their carrier threads could starve a virtual thread.
      */
     private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
             BatchCollector.MAX_SENDERS + 1, BackgroundThreads.platform("assent-batches"));
@@ -113,7 +117,7 @@ final class BatchChannel {
             await(CompletableFuture.anyOf(pending.interim(), pending.response()), until);
             boolean toldToCommit = pending.interim().isDone();
             if (toldToCommit && !commitAndAcknowledge(inline, pending)) {
-                return Optional.empty(); // The repeated request makes the leader deliver COMMIT and its reply.
+                return Optional.empty(); // The caller repeats the request, and the leader then sends COMMIT itself.
             }
             return await(pending.response(), until);
         } catch (NoResponseException e) {
@@ -135,7 +139,7 @@ final class BatchChannel {
         return () -> collector.withdraw(pending);
     }
 
-    /** Commits the local branch and queues its acknowledgement. Returns false if the branch has not confirmed it. */
+    /** Commits the local branch and queues its acknowledgement. Returns false if the commit is not confirmed. */
     private boolean commitAndAcknowledge(LocalParticipants.InlineCommit inline, PendingRequest pending) {
         if (!inline.commit(pending.interim().join().horizon())) {
             return false;
@@ -172,7 +176,10 @@ final class BatchChannel {
         }
     }
 
-    /** The work of one sender: sends batches in sequence, each after the coordinator has confirmed receipt of the previous one. */
+    /**
+     * Runs one sender until the queues are empty. It sends each batch after the coordinator has confirmed the receipt
+     * of the previous one.
+     */
     private void sendCollected() {
         for (List<PendingRequest> requests = collector.next(); !requests.isEmpty(); requests = collector.next()) {
             long since = System.nanoTime();

@@ -15,16 +15,18 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Queues the requests for one coordinator and decides when they form a batch. Each calling thread has at most one
- * request queued. Many callers may add requests, and a few senders take them.
+ * Queues the requests for one coordinator and decides when they form a batch. A <i>caller</i> is a thread that makes a
+ * request and waits for its response, so it has at most one request queued. A <i>sender</i> is one of a few threads
+ * that take the requests and send them.
  *
- * <p>A batch is sent once it holds the requests of half the callers, so that one half is processed while the other
- * accumulates. A sender lingers no longer than recent batches took to arrive. That time is short for an idle
- * coordinator and longer for a busy one, which benefits most from batching.
+ * <p>A batch is sent once it holds the requests of half the callers, so that the coordinator processes one half while
+ * the other accumulates. A sender <i>lingers</i> until then, but no longer than the coordinator took to confirm the
+ * receipt of recent batches. That time is short for an idle coordinator and longer for a busy one, which benefits most
+ * from batching.
  *
- * <p>Each sender has one batch in flight. A distant coordinator gets several senders, because a request would otherwise
- * wait a round trip for the batch of other transactions, while its own transaction holds locks. A nearby coordinator
- * gets one, whose larger batches cost less CPU time.
+ * <p>Each sender has one batch in flight. A distant coordinator gets several senders. With only one, a request could
+ * wait a whole round trip for the previous batch, while its own transaction holds locks. A nearby coordinator gets one
+ * sender, whose larger batches cost less CPU time.
  */
 final class BatchCollector {
 
@@ -43,7 +45,10 @@ final class BatchCollector {
 
     private final AtomicInteger callers = new AtomicInteger();
 
-    /** The peak number of concurrent callers since the last batch. Callers that were just served will return. */
+    /**
+     * The peak number of concurrent callers since the last batch. It measures the load better than the current number,
+     * because the callers that were just served will soon make their next requests.
+     */
     private final AtomicInteger peak = new AtomicInteger();
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -68,9 +73,11 @@ final class BatchCollector {
     private final AtomicLong roundTripNanos = new AtomicLong();
 
     /**
-     * A request that awaits its response. An empty response means that it must be resent individually.
+     * A request that awaits its result. The response to a batch is a stream of JSON lines, with one final line for each
+     * request.
      *
-     * @param interim the line that tells the caller to commit its own branch, which may never arrive
+     * @param response the final line, or empty if the request must be resent individually
+     * @param interim an earlier line that tells the caller to commit its own branch. It may never arrive
      */
     record PendingRequest(
             BatchRequest.Item item,
@@ -121,8 +128,8 @@ final class BatchCollector {
     }
 
     /**
-     * Waits briefly for the next batch to fill, and removes it from the queues, with begin requests last. After an
-     * empty batch, the sender is no longer counted and must stop.
+     * Waits briefly for the next batch to fill, and removes it from the queues, with begin requests last. If the result
+     * is empty, the calling sender is no longer counted and must stop.
      */
     List<PendingRequest> next() {
         lock.lock();
@@ -145,7 +152,7 @@ final class BatchCollector {
         }
     }
 
-    /** Records how long a sender was busy with a batch. */
+    /** Records how long a sender was busy with a batch. This adjusts the time for which senders linger. */
     void recordLatency(long nanos) {
         lock.lock();
         try {
@@ -155,7 +162,10 @@ final class BatchCollector {
         }
     }
 
-    /** Records how long the coordinator took to confirm the receipt of any batch. */
+    /**
+     * Records how long the coordinator took to confirm the receipt of a batch, including one that was not collected
+     * here. The shortest such time determines the number of senders.
+     */
     void recordRoundTrip(long nanos) {
         roundTripNanos.updateAndGet(shortest -> shortest == 0 ? nanos : Math.min(shortest, nanos));
     }

@@ -14,7 +14,10 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 
-/** Passes each line of a batch's response to its request. */
+/**
+ * Reads the response to a batch, which is a stream of JSON lines, and passes each line to its request. A request has
+ * one final line, which an interim line may precede.
+ */
 record BatchReader(List<PendingRequest> requests) implements Flow.Subscriber<String> {
 
     /** Returns the subscriber for the body of a response with this status. */
@@ -22,7 +25,8 @@ record BatchReader(List<PendingRequest> requests) implements Flow.Subscriber<Str
         if (status == HttpStatus.OK.value()) {
             return BodySubscribers.fromLineSubscriber(this, reader -> reader, UTF_8, "\n");
         }
-        // Nothing in the batch was executed. Each request is resent individually and gets its own error.
+        // Nothing in the batch was executed. An empty response means that the request is resent individually, so that
+        // it gets its own error.
         requests.forEach(pending -> pending.response().complete(Optional.empty()));
         return BodySubscribers.replacing(this);
     }
@@ -57,7 +61,11 @@ record BatchReader(List<PendingRequest> requests) implements Flow.Subscriber<Str
         end(null);
     }
 
-    /** Fails every request whose final line has not arrived. */
+    /**
+     * Fails every request whose final line has not arrived.
+     *
+     * @param failure the cause, or null if the response has ended normally
+     */
     void end(@Nullable Throwable failure) {
         for (PendingRequest pending : requests) {
             if (!pending.response().isDone()) {

@@ -43,7 +43,12 @@ final class BatchSender {
         return send(coordinator, item, null);
     }
 
-    /** Sends a request once, and performs the inline commit if the response says so. */
+    /**
+     * Sends a request once. The response to a commit request may deliver COMMIT to one of this service's own branches,
+     * which then executes it before this method returns (an <i>inline commit</i>, rule L11).
+     *
+     * @param inline the branch that may commit in this way, or null if there is none
+     */
     Response<TransactionView> send(
             URI coordinator, BatchRequest.Item item, LocalParticipants.@Nullable InlineCommit inline) {
         return send(coordinator, item, inline, http, BatchAnswer::transaction, TransactionView.class);
@@ -58,21 +63,25 @@ final class BatchSender {
             URI coordinator,
             BatchRequest.Item item,
             LocalParticipants.@Nullable InlineCommit inline,
-            CoordinatorHttp individually,
+            CoordinatorHttp singleHttp,
             Function<BatchAnswer, @Nullable T> body,
             Class<T> type) {
         BatchChannel channel = channels.computeIfAbsent(coordinator, node -> new BatchChannel(http, node, nanos));
         String url = coordinator + item.path();
         try {
-            return channel.send(item, inline, channel.collector().enter(), individually.requestTimeout())
+            // The channel returns empty if the request must be sent individually instead.
+            return channel.send(item, inline, channel.collector().enter(), singleHttp.requestTimeout())
                     .map(response -> read(response, body.apply(response), url))
-                    .orElseGet(() -> individually.send(HttpMethod.POST, URI.create(url), item.body(), type));
+                    .orElseGet(() -> singleHttp.send(HttpMethod.POST, URI.create(url), item.body(), type));
         } finally {
             channel.collector().leave();
         }
     }
 
-    /** Sends the acknowledgements that wait for a batch. A leader cannot obtain them from a service that has stopped. */
+    /**
+     * Sends the acknowledgements of inline commits that are still waiting for a batch. The client calls this when it
+     * closes, because a leader cannot obtain them from a service that has stopped.
+     */
     void sendAcknowledgements() {
         channels.values().forEach(BatchChannel::sendAcknowledgements);
     }

@@ -8,9 +8,9 @@ import java.util.function.LongSupplier;
 import org.springframework.http.HttpStatus;
 
 /**
- * Tracks whether one coordinator accepts batches, and enlistments and inline commits inside them. An older coordinator,
- * or a gateway in front of it, may reject any of these features. The feature is then suspended for a while, and tried
- * again afterwards. This class is thread-safe.
+ * Tracks whether one coordinator accepts three features: batches, enlistments in a batch, and inline commits in a
+ * batch. An older coordinator, or a gateway in front of it, may reject any of them. The rejected feature is then
+ * suspended for a while, and tried again afterwards. This class is thread-safe.
  */
 final class BatchSupport {
 
@@ -39,8 +39,11 @@ final class BatchSupport {
     }
 
     /**
-     * Infers an unsupported feature from the status of a batch's response. A coordinator rejects an enlistment as an
-     * unknown field up to release 0.0.6, and an inline commit up to 0.0.5.
+     * Suspends the feature that a batch's response shows to be unsupported. The status 404 suspends batches as a whole.
+     *
+     * <p>Any other status from 400 to 428 is taken as the rejection of an unknown field. Coordinators up to release
+     * 0.0.6 reject an enlistment that way, and those up to 0.0.5 also an inline commit. The status does not name the
+     * field, so enlistments, the newer feature, are suspended if the batch has one. Otherwise inline commits are.
      */
     void suspendIfUnsupported(int status, List<PendingRequest> requests) {
         if (status == HttpStatus.NOT_FOUND.value()) {

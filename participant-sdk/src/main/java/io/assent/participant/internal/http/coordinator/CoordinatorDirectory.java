@@ -25,9 +25,9 @@ import java.util.stream.Collectors;
  * cluster's list of nodes. No other is ever contacted, so a leader's URL in a response is only a hint that selects
  * among them.
  *
- * <p>Each transaction belongs to a Raft group, and the directory remembers the last leader of each group by its number.
- * A request whose group is not known in advance passes one of the negative constants instead, under which the directory
- * remembers a leader in the same way. This class is thread-safe.
+ * <p>Each transaction belongs to a Raft group, and the directory remembers the last leader under the group's number.
+ * If a request's group is not known in advance, the caller passes {@link #ANY_GROUP}, {@link #KEYED} or {@link #SAGAS}
+ * as the number. The directory remembers a leader for each of these too. This class is thread-safe.
  */
 final class CoordinatorDirectory {
 
@@ -98,7 +98,7 @@ final class CoordinatorDirectory {
         return new ArrayList<>(order);
     }
 
-    /** Records a group's leader if it is a known coordinator, and returns whether it is. */
+    /** Records a group's leader and returns true, or returns false if the URL is not that of a known coordinator. */
     boolean recordLeader(int group, URI coordinator) {
         URI base = base(coordinator);
         boolean known = isKnown(base);
@@ -108,15 +108,18 @@ final class CoordinatorDirectory {
         return known;
     }
 
-    /** Records that a coordinator has served a request as the leader, unless another has been selected meanwhile. */
+    /**
+     * Records the coordinator that has served a request as the group's leader, unless a leader is already recorded.
+     * Another response or {@link #selectRandomLeader} may have set that one while the request was in flight.
+     */
     void confirmLeader(int group, URI coordinator) {
         leaders.putIfAbsent(group, coordinator);
     }
 
     /**
      * Makes the leader of a random group the first choice for {@link #ANY_GROUP}. A node begins transactions in the
-     * groups that it leads, so a service that stayed with one node would never use new groups. It uses one node at a
-     * time, because its requests then form larger batches.
+     * groups that it leads, so a service that stayed with one node would never use new groups. The service still uses
+     * only one node at a time, because its requests then form larger batches.
      */
     void selectRandomLeader(ClusterView cluster) {
         if (cluster.groups().size() > 1) {

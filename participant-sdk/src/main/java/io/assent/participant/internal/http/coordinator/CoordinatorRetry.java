@@ -15,7 +15,7 @@ import org.springframework.util.backoff.ExponentialBackOff;
  * coordinator in turn, and the pauses between rounds grow exponentially. Use it only for requests that are safe to
  * retry.
  *
- * <p>It also tells the {@link CoordinatorDirectory} which nodes accept connections, and whether the cluster is
+ * <p>This class also tells the {@link CoordinatorDirectory} which nodes accept connections, and whether the cluster is
  * available.
  */
 final class CoordinatorRetry<T> {
@@ -24,8 +24,9 @@ final class CoordinatorRetry<T> {
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
     /**
-     * How long all coordinators may be unreachable before a request that is not essential fails, such as a begin or an
-     * enlistment. During an election or a rolling restart, some node still accepts connections.
+     * How long all coordinators may be unreachable before a request with {@link Limits#whileReachable} fails, such as a
+     * begin or an enlistment. An election or a rolling restart does not cause such a failure, because some node still
+     * accepts connections.
      */
     private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
 
@@ -140,8 +141,9 @@ final class CoordinatorRetry<T> {
     }
 
     /**
-     * Records what a failed round says about the cluster. It is available if a coordinator only needs more time, and an
-     * interrupted round says nothing.
+     * Records whether the cluster is available after a failed round. It counts as available if a coordinator has
+     * reported that it is still processing the request. Otherwise the round counts as a failure, unless this thread was
+     * interrupted.
      */
     private void recordAvailability(NoResponseException last, boolean anyStillWorking) {
         if (anyStillWorking) {
@@ -151,7 +153,11 @@ final class CoordinatorRetry<T> {
         }
     }
 
-    /** Waits for the next round, with a jitter of half the interval. Returns false if the thread was interrupted. */
+    /**
+     * Waits for a random time between 50% and 150% of the interval, within the bounds of the backoff. A longer
+     * {@code retryAfter} extends the wait, and the overall deadline ends it. Returns false if the thread was
+     * interrupted.
+     */
     private boolean pause(long intervalMillis, Duration retryAfter) {
         long jittered = ThreadLocalRandom.current()
                 .nextLong(

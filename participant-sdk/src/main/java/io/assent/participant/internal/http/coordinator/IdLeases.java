@@ -95,15 +95,15 @@ final class IdLeases {
     }
 
     /**
-     * Provides no IDs until those requested so far have expired. The client calls this when a coordinator is
-     * unreachable, because their leader may have crashed. A transaction with such an ID would abort, whereas a begin
-     * request waits for the next leader.
+     * Makes {@link #take} return no IDs until all that have been requested so far have expired. The client calls this
+     * method when a coordinator is unreachable, because the leader that began the leased transactions may have crashed.
+     * Those transactions would then abort, whereas a begin request waits for the next leader.
      */
     void suspend() {
         suspendedUntil = clock.getAsLong() + LeaseRequest.DURATION.toNanos();
     }
 
-    /** Stops leasing, and waits a limited time for the threads, which notice that, release the unused IDs, and end. */
+    /** Stops leasing, and waits a limited time for the background threads to release the unused IDs and end. */
     void close() {
         closed = true;
         Deadline until = Deadline.in(CLOSE_TIMEOUT);
@@ -120,7 +120,8 @@ final class IdLeases {
     }
 
     /**
-     * One pool, and the thread that refills it and releases its expired IDs. The thread ends when the pool is empty.
+     * The pool of one kind, and the thread that refills the pool and releases its expired IDs. The thread ends when the
+     * pool is empty and needs no refill. {@link #take} starts a new one on demand.
      */
     private final class Kind {
         private final BeginRequest request;
@@ -166,7 +167,7 @@ final class IdLeases {
                 do {
                     refill();
                     releaseExpired();
-                    // A wake-up can get lost while this thread waits for a response, so it checks before it parks.
+                    // The wait for a response can consume an unpark from take(), so check again before parking.
                     if (!needsRefill()) {
                         LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
                     }
@@ -195,7 +196,8 @@ final class IdLeases {
                         requestedAt);
                 long usableNanos = LeaseRequest.DURATION.toNanos() - (clock.getAsLong() - requestedAt);
                 if (usableNanos < LeasePool.RESERVE_NANOS) {
-                    pause(PAUSE_AFTER_FAILURE); // Most IDs would expire unused, which adds to the coordinator's load.
+                    // The response was so slow that most IDs expire unused. More leases would only add to the load.
+                    pause(PAUSE_AFTER_FAILURE);
                 }
             } catch (RuntimeException e) {
                 LOG.debug("Failed to lease transaction IDs. Transactions begin with a request each.", e);

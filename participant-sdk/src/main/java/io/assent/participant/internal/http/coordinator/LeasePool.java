@@ -10,21 +10,28 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The IDs that {@link IdLeases} has leased for one kind of transaction. The pool measures how often the service begins
- * that kind, and derives when to lease more IDs, and how many. Times are {@link System#nanoTime} values. This class is
- * thread-safe.
+ * Holds the IDs that {@link IdLeases} has leased for one kind of transaction, which means for equal begin requests. A
+ * <i>lease</i> is a set of transactions that a coordinator has begun in advance. Its IDs expire after
+ * {@link LeaseRequest#DURATION}, and the unused ones must then be released at the coordinator.
+ *
+ * <p>The pool measures how often the service begins this kind of transaction, and derives when to lease more IDs, and
+ * how many. Times are {@link System#nanoTime} values. This class is thread-safe.
  */
 final class LeasePool {
 
     /** Below this number of begins per second, leases would save few requests and often expire unused. */
     static final int MIN_RATE = 15;
 
-    /** The next lease is requested this long before the IDs run out or expire, which covers the request and a burst. */
+    /**
+     * The next lease is requested this long before the IDs run out or expire. This <i>reserve</i> covers the duration
+     * of the lease request and a burst of begins.
+     */
     static final long RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     /**
-     * A new lease has enough IDs for this long. Their use starts when the reserve has run out, so the sum of both times
-     * must stay below {@link LeaseRequest#DURATION}, or the last ones would expire unused.
+     * A new lease has enough IDs for this long. These IDs are first used when the reserve has run out. The sum of this
+     * time and {@link #RESERVE_NANOS} must therefore stay below {@link LeaseRequest#DURATION}, or the last IDs would
+     * expire unused.
      */
     private static final long SUPPLY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -94,7 +101,7 @@ final class LeasePool {
         return (int) Math.min(limit, beginsPerSecond * nanos / SECOND);
     }
 
-    /** Adds the IDs of a lease, which may be none, that was requested at the given time. */
+    /** Adds a lease that was requested at the given time. Its list of IDs may be empty. */
     synchronized void add(List<TransactionId> ids, long requestedAt) {
         begunSinceLastLease = false;
         if (!ids.isEmpty()) {

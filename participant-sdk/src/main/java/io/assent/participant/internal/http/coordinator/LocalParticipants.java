@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the initiator commit one of its own branches without a request from the coordinator. The coordinator announces
- * the decision inside its response to the commit request, which is called an <i>inline commit</i> (rule L11). This
- * class knows the participants of this process, and passes that COMMIT to the same handler as a request to their
- * endpoint. It is thread-safe.
+ * Lets the initiator commit one of its own branches without a request from the coordinator. In such an <i>inline
+ * commit</i> (rule L11), the coordinator delivers COMMIT inside its response to the commit request. This class knows
+ * the participants of this process, and passes that COMMIT to the handler that also processes the requests to the
+ * participant's endpoint. This class is thread-safe.
  */
 public final class LocalParticipants {
 
@@ -34,15 +34,18 @@ public final class LocalParticipants {
     /**
      * A registered participant.
      *
-     * @param lastHorizons the last horizon that it has received here, by group. Up to a horizon, all transactions of
-     *     the group have expired
+     * @param lastHorizons the last horizon that an inline commit has passed to the participant, by group. A horizon is
+     *     the ID up to which all transactions of a group have expired
      */
     private record Participant(
             Predicate<String> hasEndpoint,
             Function<MessageBatch, ReplyBatch> handler,
             Map<Integer, String> lastHorizons) {
 
-        /** Remembers the horizon, and returns it only if it has changed, because each one causes a lookup. */
+        /**
+         * Remembers the horizon, and returns it only if it has changed. The participant verifies a horizon by a lookup
+         * at the coordinators, so it should not receive the same one with every commit.
+         */
         List<String> horizonIfNew(int group, @Nullable String horizon) {
             if (horizon == null) {
                 return List.of();
@@ -78,7 +81,7 @@ public final class LocalParticipants {
             try {
                 List<ReplyForm> replies = participant
                         .handler()
-                        .apply(new MessageBatch(List.of(MessageForm.of(message, 0)), horizons))
+                        .apply(new MessageBatch(List.of(MessageForm.of(message, /* now= */ 0)), horizons))
                         .replies();
                 acknowledged = replies != null
                         && replies.contains(ReplyForm.of(new Reply.Acknowledged(transaction, participant())));
@@ -104,8 +107,8 @@ public final class LocalParticipants {
     }
 
     /**
-     * Returns the inline commit for the first branch of this process that has not voted READ_ONLY. Any other branch
-     * receives a request as usual, so that all commit in parallel.
+     * Returns the inline commit for the first branch of this process that has not voted READ_ONLY. Further branches of
+     * this process receive COMMIT from the coordinator as usual, so that all branches commit in parallel.
      */
     Optional<InlineCommit> find(TransactionId transaction, List<Member> members) {
         for (Member member : members) {

@@ -6,7 +6,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.util.DisconnectedClientHelper;
 
-/** Signals that a coordinator did not respond or returned a transient error. Retry at the same or another node. */
+/**
+ * Signals that a coordinator did not respond or returned a transient error. The request can be retried at the same or
+ * another node.
+ */
 final class NoResponseException extends RuntimeException {
 
     private final Duration retryAfter;
@@ -36,8 +39,9 @@ final class NoResponseException extends RuntimeException {
     }
 
     /**
-     * Replaces a cause that Spring MVC would take for a disconnect of the application's own client, after which it
-     * responds with status 200. The original becomes a suppressed exception, which Spring does not examine.
+     * Replaces a cause that Spring MVC would mistake for a disconnect of the application's own client. Spring would
+     * then respond to that client with status 200. The original cause becomes a suppressed exception, which Spring does
+     * not examine.
      */
     private static @Nullable Throwable hideDisconnect(@Nullable Throwable cause) {
         if (cause == null || !DisconnectedClientHelper.isClientDisconnectedException(cause)) {
@@ -71,7 +75,10 @@ final class NoResponseException extends RuntimeException {
         return kind == Kind.PENDING;
     }
 
-    /** Returns whether connecting failed. A coordinator that is starting or has no leader still accepts connections. */
+    /**
+     * Returns whether no connection could be established. This is false for a coordinator that is starting or has no
+     * leader, because it still accepts connections.
+     */
     boolean isUnreachable() {
         return ConnectFailures.isConnectFailure(getCause());
     }

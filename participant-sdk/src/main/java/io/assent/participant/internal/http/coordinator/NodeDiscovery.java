@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refreshes the list of the cluster's nodes, and detects that the configured addresses no longer lead to any of them.
- * Discovered nodes are kept only in memory, so such a service works until it is restarted.
+ * Refreshes the list of the cluster's nodes, and warns if the configured addresses no longer lead to any of them. In
+ * that state, the service still works through the nodes that it has discovered. Those are kept only in memory, so the
+ * service could not reach the cluster after a restart.
  */
 final class NodeDiscovery {
 
@@ -39,8 +40,8 @@ final class NodeDiscovery {
     }
 
     /**
-     * Queries every configured address, and the discovered nodes only if none responds. Keeps the known nodes if no
-     * node reports any.
+     * Queries every configured address, and the discovered nodes only if no configured one responds. The list of known
+     * nodes stays unchanged if no node sends its view of the cluster.
      *
      * @return the view of one node, or empty if none sent its view
      */
@@ -81,7 +82,11 @@ final class NodeDiscovery {
         }
     }
 
-    /** Adds a node's view to the list, and returns whether a coordinator responded, if only with a rejection. */
+    /**
+     * Queries a node, and adds its view to the list if it sends one.
+     *
+     * @return whether a coordinator responded. A refusal or a report of overload counts as a response.
+     */
     private boolean query(URI node, List<ClusterView> views) {
         try {
             views.add(http.get(node, ApiPaths.CLUSTER, ClusterView.class).body());

@@ -34,10 +34,11 @@ import org.slf4j.LoggerFactory;
  * Sends commit and abort requests, and retries them until a coordinator reports the outcome. Such a request may take
  * effect without a response, so an expired deadline causes an {@link OutcomeUnknownException}.
  *
- * <p>An abort must not fail because of its details. If a coordinator rejects one, it is repeated with fewer: first
- * without the mark of a deadlock victim, then without the branches, and last without the message.
+ * <p>An abort must not fail because of its optional details. If a coordinator rejects an abort request, the request is
+ * repeated with fewer details: first without the mark of a deadlock victim, then also without the branches, and finally
+ * without the message.
  *
- * @param coordinators the configured coordinators, which an exception names
+ * @param coordinators the configured coordinators, for the message of that exception
  */
 record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coordinators) {
 
@@ -141,7 +142,8 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
             if (message == null || e.type().orElse(null) != ProblemType.INVALID_REQUEST) {
                 throw e;
             }
-            return sendAbort(transaction, new AbortRequest(null), until); // The coordinator has a lower limit.
+            // The coordinator may have a lower limit on the message's length than the default.
+            return sendAbort(transaction, new AbortRequest(null), until);
         }
     }
 
@@ -163,7 +165,10 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
         }
     }
 
-    /** An exception's message can exceed the coordinator's default limit of 1,024 characters. */
+    /**
+     * Shortens the message, because that of an exception can exceed the coordinator's default limit of 1,024
+     * characters.
+     */
     private static @Nullable String shorten(@Nullable String message) {
         return message == null ? null : RemoteText.abbreviate(message, 1_000);
     }
@@ -183,7 +188,10 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
         });
     }
 
-    /** Returns the response if it has an outcome. A coordinator whose wait expired responds with 202 and none. */
+    /**
+     * Returns the response if it has an outcome, and otherwise throws so that the request is retried. A coordinator
+     * whose wait has expired responds with 202 and no outcome.
+     */
     private static Response<TransactionView> requireDecided(Response<TransactionView> response) {
         if (response.body().outcome() == null) {
             throw NoResponseException.pending("the transaction is not decided yet");

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Queues the acknowledgements of branches that have committed {@linkplain LocalParticipants inline}, so that they can
  * travel with the next batch of requests to one coordinator. The owner runs a timer that sends them if no batch leaves
- * in time. Losing one is harmless, because the leader then sends COMMIT. This class is thread-safe.
+ * in time. Losing an acknowledgement is harmless, because the leader then sends COMMIT. This class is thread-safe.
  */
 final class PendingAcknowledgements {
 
@@ -24,17 +24,22 @@ final class PendingAcknowledgements {
 
     private final LongSupplier nanos;
     private final Deque<Acknowledgement> waiting = new ArrayDeque<>();
-    private long oldestSince;
+    private long nonEmptySince;
     private boolean timerRuns;
 
     PendingAcknowledgements(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /** Queues an acknowledgement. Returns true if the caller must start a timer that follows {@link #timeLeft}. */
+    /**
+     * Queues an acknowledgement, or drops it if the queue is full.
+     *
+     * @return true if no timer is running, so that the caller must start one. That timer calls {@link #timeLeft}
+     *     whenever it fires
+     */
     synchronized boolean add(Acknowledgement acknowledgement) {
         if (waiting.isEmpty()) {
-            oldestSince = nanos.getAsLong();
+            nonEmptySince = nanos.getAsLong();
         }
         if (waiting.size() < CAPACITY) {
             waiting.add(acknowledgement);
@@ -45,11 +50,12 @@ final class PendingAcknowledgements {
     }
 
     /**
-     * Returns how much longer the oldest acknowledgement may wait, or null if there is none and the timer must stop.
+     * Returns how much longer the oldest acknowledgement may wait. If the queue is empty, this method records that the
+     * timer has stopped and returns null, and the caller must not set the timer again.
      */
     synchronized @Nullable Duration timeLeft() {
         timerRuns = !waiting.isEmpty();
-        return timerRuns ? MAX_DELAY.minusNanos(nanos.getAsLong() - oldestSince) : null;
+        return timerRuns ? MAX_DELAY.minusNanos(nanos.getAsLong() - nonEmptySince) : null;
     }
 
     /** Removes and returns the acknowledgements for one batch. */

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends a request to the cluster through {@link CoordinatorRetry}, and learns the leaders, nodes and settings from the
- * responses, so that the next request goes straight to its leader. This class is thread-safe.
+ * responses, so that the next request goes straight to the leader of its group. This class is thread-safe.
  */
 final class RequestRouter {
 
@@ -61,7 +61,8 @@ final class RequestRouter {
     }
 
     /**
-     * Like {@link #call}, with an exception for the application.
+     * Like {@link #call}, but throws {@link CoordinatorUnavailableException}, which is meant for the application, if no
+     * node responds.
      *
      * @param operation completes the message "No coordinator could ..."
      */

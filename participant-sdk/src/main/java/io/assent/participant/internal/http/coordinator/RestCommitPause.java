@@ -24,8 +24,8 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Pauses commits through the REST API: it begins a pause, runs the application's reads, and ends the pause. It tries
- * each node once, and a failure does not affect the service's health.
+ * Pauses commits through the REST API: it begins a pause, runs the application's reads, and ends the pause. To begin
+ * the pause, it tries each coordinator at most once. A failure does not affect the service's health.
  */
 record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) implements CommitPause {
 
@@ -37,6 +37,7 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
                             + " could be older than the pause. Call CommitPause first, and begin local transactions inside it.");
         }
         long requested = System.nanoTime();
+        // An empty set means all participants, which the request expresses as null.
         URI pause = begin(
                 new PauseRequest(participants.isEmpty() ? null : new ArrayList<>(participants), limit.toString()));
         long confirmed = System.nanoTime();
@@ -49,7 +50,8 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
         try {
             result = reads.get();
         } catch (Throwable failure) {
-            end(pause, advice.get(), failure); // Inconsistent data may have caused the failure.
+            // If the pause has not lasted, inconsistent data may have caused the failure, so end throws in its place.
+            end(pause, advice.get(), failure);
             throw failure;
         }
         end(pause, advice.get(), null);
@@ -83,7 +85,8 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
      * Ends the pause. Only status 204 proves that it has lasted until now (rule C5). Otherwise commits may have resumed
      * during the reads, which could then have seen half of a transaction.
      *
-     * @throws CommitPauseException without that proof
+     * @param failureOfReads the exception that the reads have thrown, or null
+     * @throws CommitPauseException without that proof. It has {@code failureOfReads} as a suppressed exception
      */
     private void end(URI pause, String advice, @Nullable Throwable failureOfReads) {
         String error;

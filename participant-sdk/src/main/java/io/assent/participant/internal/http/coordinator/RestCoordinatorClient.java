@@ -41,10 +41,13 @@ import org.springframework.http.HttpMethod;
  */
 public final class RestCoordinatorClient implements CoordinatorClient {
 
-    /** The timeout per coordinator for a report, and for enlisting a branch while a caller waits for its response. */
+    /**
+     * The timeout per coordinator for a report and for an enlistment. It is short because the caller of this service
+     * waits while a branch is enlisted.
+     */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The timeout per coordinator for the periodic refresh. A coordinator waits up to 1 s for the other nodes. */
+    /** The timeout per coordinator for {@link #refreshNodes}. A coordinator waits up to 1 s for the other nodes. */
     private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(5);
 
     /** The timeout per coordinator for a commit pause, which waits for its turn in each group. */
@@ -101,7 +104,10 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         this.leases = new IdLeases(new LeaseRequests(router, http), System::nanoTime);
     }
 
-    /** Runs when the router cannot connect to a node. The router is created before the leases, which need it. */
+    /**
+     * Stops using leased IDs for a while when the router cannot connect to a node, because their leader may have
+     * crashed. This is a separate method because the router is created before {@link #leases} is assigned.
+     */
     private void suspendLeases() {
         leases.suspend();
     }
@@ -126,19 +132,22 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return new RestCommitPause(coordinators, http.withTimeout(PAUSE_TIMEOUT));
     }
 
-    /** Sets whether transaction IDs are leased under load. They are by default. */
+    /**
+     * Sets whether transaction IDs are leased under load, which means that transactions are begun in advance. They are
+     * by default. See {@link IdLeases}.
+     */
     public void setLeasesIds(boolean enabled) {
         leasesIds = enabled;
     }
 
-    /** Sets the participants that commit their branches when the response to a commit request says so. */
+    /** Sets this service's participants, whose branches can commit inline, on the response to a commit request. */
     public void setLocalParticipants(LocalParticipants participants) {
         localParticipants = participants;
     }
 
     /**
-     * Sends the delayed acknowledgements, and releases the unused leased IDs, which would otherwise time out and count
-     * as aborts. Spring calls this method.
+     * Sends the pending acknowledgements of inline commits. Also releases the unused leased IDs, which would otherwise
+     * time out and count as aborts. Spring calls this method.
      */
     public void close() {
         batches.sendAcknowledgements();
@@ -293,8 +302,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     /**
-     * Updates the list of nodes, and warns if only discovered ones respond. This does not affect {@link #contact},
-     * because a node can respond although the cluster has no leader.
+     * Updates the list of nodes, and warns if discovered nodes respond but no configured one does. This does not affect
+     * {@link #contact}, because a node can respond although the cluster has no leader.
      */
     public void refreshNodes() {
         discovery.refresh().ifPresent(router::onClusterView);
@@ -322,8 +331,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     }
 
     /**
-     * Returns whether the coordinators accept early votes, which branches give in their responses and the commit
-     * request hands over. It is true until the cluster's status says otherwise.
+     * Returns whether the coordinators accept early votes. A branch gives such a vote in its response to a call, and
+     * the initiator passes it on in the commit request. This is true until the cluster's status says otherwise.
      */
     public boolean acceptsVotes() {
         return router.acceptsVotes();

@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  * Verifies for {@link EndpointAccess} that a coordinator has signed a request to this participant.
  *
  * <p>A <i>bound</i> signature covers the URL of the endpoint, and is valid only there. An <i>unbound</i> one covers
- * only the participant's ID, so any client that names an endpoint of its own can obtain one. It is therefore accepted
- * only from an old coordinator that sends no bound signatures.
+ * only the participant's ID. Any client can obtain an unbound signature by naming its own URL as this participant's
+ * endpoint, and could then replay it here. An unbound signature is therefore accepted only from an old coordinator that
+ * sends no bound ones.
  *
  * <p>The public keys come from the configured coordinators. They are fetched again when a signature names an unknown
  * key, because a coordinator generates a new one at each start. This class is thread-safe.
@@ -68,8 +69,8 @@ public final class CoordinatorKeys {
     private final Map<String, Long> verifiedBound = new ConcurrentHashMap<>();
 
     /**
-     * The same for unbound signatures. An entry saves only the cryptographic check, because the signature must be
-     * rejected as soon as its coordinator is known to send bound ones.
+     * The unbound signatures that were found valid. An entry here skips only the cryptographic check. The other checks
+     * still run, because the signature must be rejected as soon as its coordinator is known to send bound ones.
      */
     private final Map<String, Long> verifiedUnbound = new ConcurrentHashMap<>();
 
@@ -81,8 +82,9 @@ public final class CoordinatorKeys {
     /**
      * A coordinator's key.
      *
-     * @param ownerSendsBound whether its coordinator is known to send bound signatures. The list of keys says so,
-     *     unless an older node has relayed the key, so a valid bound signature also sets it.
+     * @param ownerSendsBound whether its coordinator is known to send bound signatures. The fetched list of
+     *     keys normally states this, but not if an older node has relayed the key. A valid bound signature therefore
+     *     also sets this flag.
      */
     private record Key(PublicKey value, AtomicBoolean ownerSendsBound) {}
 
@@ -114,7 +116,8 @@ public final class CoordinatorKeys {
      * Returns whether a request has a coordinator's signature for this participant.
      *
      * @param bound the header with the signatures that are bound to an endpoint, or {@code null}
-     * @param unbound the header with the unbound signatures, or {@code null}. It is used only without the other.
+     * @param unbound the header with the unbound signatures, or {@code null}. It is ignored unless {@code bound} is
+     *     {@code null}.
      */
     boolean verify(@Nullable String bound, @Nullable String unbound) {
         Form form = bound == null ? Form.UNBOUND : Form.BOUND;
@@ -137,9 +140,9 @@ public final class CoordinatorKeys {
     }
 
     /**
-     * Returns whether the header has a valid bound signature by a known key. This is for an endpoint that requires no
-     * signature, so it logs no rejection, and fetches an unknown key in the background for the coordinator's next
-     * attempt.
+     * Returns whether the header has a valid bound signature by a known key. This method serves an endpoint that
+     * requires no signature, so it logs no rejection. It also does not wait for an unknown key, but fetches that key in
+     * the background for the coordinator's next attempt.
      */
     boolean isSigned(String bound) {
         return Stream.of(bound.split(" "))

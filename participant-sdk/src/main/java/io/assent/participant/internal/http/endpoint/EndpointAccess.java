@@ -17,6 +17,9 @@ import org.springframework.http.HttpHeaders;
  *   <li>With neither, the endpoint is open, and every sender but a browser counts as a coordinator.
  * </ul>
  *
+ * <p>A <i>bound</i> signature, in {@link Headers#ENDPOINT_SIGNATURE}, covers the URL of the endpoint. Old coordinators
+ * send only an unbound one, which is considered only if a signature is required. See {@link CoordinatorKeys}.
+ *
  * @param secret the value of {@code assent.security.secret}, or {@code null}
  * @param keys verifies the signatures of coordinators
  * @param peerSecret authenticates peers, or {@code null} without a secret
@@ -45,8 +48,9 @@ public record EndpointAccess(
     }
 
     /**
-     * Returns whether the request has a valid secret or signature, even if the endpoint is open. A request without them
-     * must still pass the application's own filters, which may be the only protection of an open endpoint.
+     * Returns whether the request has a valid secret or signature. Unlike {@link #identify}, this method demands one
+     * even if the endpoint is open. A request that has neither must still pass the application's own filters, which may
+     * be the only protection of an open endpoint.
      */
     public boolean hasCredentials(HttpServletRequest request) {
         if (secret != null || signatureRequired) {
@@ -64,7 +68,10 @@ public record EndpointAccess(
         return secret == null ? !isFromBrowser(request) : hasSecretOrBoundSignature(request, secret);
     }
 
-    /** Does not verify the request of a peer, because that would log a rejection. */
+    /**
+     * Verifies the bound or the unbound signature. A peer's request yields false without a verification, which would
+     * log the request as rejected.
+     */
     private boolean hasCoordinatorSignature(HttpServletRequest request) {
         String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
         boolean fromPeer = bound == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
@@ -77,8 +84,9 @@ public record EndpointAccess(
     }
 
     /**
-     * A coordinator sends only its signature if clients with limited roles could obtain its secret. A signature does
-     * not make up for a wrong secret.
+     * Checks the secret if the request has one, and otherwise the bound signature. A valid signature therefore does not
+     * make up for a wrong secret. By default, a coordinator omits the secret if it also grants access to the
+     * coordinator, and a client with limited roles could obtain it by naming an endpoint of its own.
      */
     private boolean hasSecretOrBoundSignature(HttpServletRequest request, RotatingSecret expected) {
         BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
@@ -86,7 +94,7 @@ public record EndpointAccess(
             return expected.accepts(offered);
         }
         String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
-        return bound != null && keys.verify(bound, null);
+        return bound != null && keys.verify(bound, /* unbound= */ null);
     }
 
     /** Describes the credentials that a rejected request lacked. */

@@ -24,14 +24,17 @@ public interface BuiltInDialect {
         return DatabaseTraits.standard(DatabaseTraits.prefix(connection, connection.getSchema()));
     }
 
-    /** Returns the catalog in which to look for the participant's tables, or null if the engine has no search path. */
+    /**
+     * Returns a view of the schemas in which to look for the participant's tables, or null if the engine has no search
+     * path.
+     */
     default @Nullable SchemaCatalog schemaCatalog() {
         return null;
     }
 
     /**
-     * Returns true if the catalog shows that the table is missing, and false if it exists or the dialect cannot tell.
-     * Unlike a query of the table itself, this causes no error in the logs.
+     * Returns true if the database's metadata shows that the table is missing, and false if it exists or the dialect
+     * cannot tell. Unlike a query of the table itself, this causes no error in the logs.
      */
     default boolean lacksTable(Connection connection, String table) throws SQLException {
         return false;
@@ -48,9 +51,10 @@ public interface BuiltInDialect {
     }
 
     /**
-     * Checks that the database has confirmed the connection's commits since its warnings were last cleared (rule P14).
+     * Checks that the database has confirmed every commit since the connection's warnings were last cleared (rule P14).
+     * If PostgreSQL stops waiting for a synchronous standby, it reports success and only adds a warning.
      *
-     * @throws SQLException if a synchronous standby may lack one of them
+     * @throws SQLException if a synchronous standby may lack one of those commits
      */
     default void requireConfirmedCommit(Connection connection) throws SQLException {}
 
@@ -67,7 +71,10 @@ public interface BuiltInDialect {
         return false;
     }
 
-    /** Returns whether to detect a duplicate with {@code ON DUPLICATE KEY UPDATE}, because the driver logs each error. */
+    /**
+     * Returns whether to detect a duplicate row with {@code ON DUPLICATE KEY UPDATE} instead of a failing insert,
+     * because the driver logs each error.
+     */
     default boolean detectsDuplicatesByUpdate() {
         return false;
     }
@@ -77,7 +84,10 @@ public interface BuiltInDialect {
         return false;
     }
 
-    /** Returns the engine's view of its locks. Without one, only waits for files and connections are reported. */
+    /**
+     * Returns the reader of the engine's lock waits. With the default, the SDK reports only waits for files and
+     * connections.
+     */
     default LockWaits lockWaits() {
         return LockWaits.NONE;
     }
@@ -106,13 +116,16 @@ public interface BuiltInDialect {
         return failure;
     }
 
-    /** Prepares a connection for completing a branch that another connection has prepared. */
+    /** Sets up a connection that is about to commit or roll back a branch that another connection has prepared. */
     default void beforeRecovery(Connection connection) throws SQLException {}
 
     /**
-     * Returns the identity of the connection's server, if the driver cancels a statement by sending the session's number
-     * over a new connection. Otherwise returns null. After a failover, that connection leads to another server, where
-     * the same number belongs to someone else's session.
+     * Returns the identity of the connection's server, or null if the driver does not cancel statements by session
+     * number.
+     *
+     * <p>Some drivers cancel a statement by sending its session's number over a new connection. After a failover, that
+     * connection leads to another server, where the same number belongs to someone else's session. The SDK therefore
+     * compares the identities before it cancels.
      */
     default @Nullable String serverOf(Connection connection) throws SQLException {
         return null;
@@ -120,7 +133,8 @@ public interface BuiltInDialect {
 
     /**
      * Ends the session of a connection that another thread may be using, without committing anything (rule P15). If
-     * possible, it also cancels what the SDK does not see, such as a cursor's fetch or a call of the driver's own API.
+     * possible, it also cancels operations that the SDK does not see, such as a cursor's fetch or a call of the
+     * driver's own API.
      */
     default void disconnect(Connection connection) throws SQLException {
         connection.abort(Runnable::run);

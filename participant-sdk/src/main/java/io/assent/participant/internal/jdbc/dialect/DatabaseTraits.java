@@ -18,12 +18,13 @@ import org.springframework.util.StringUtils;
  *
  * @param tablePrefix the schema of the participant's tables followed by a dot, or empty. The SDK's statements use it,
  *     so they are not affected by a schema that the application selects
- * @param intactQuery builds the query that checks that a branch has lost no work (rule P10). It receives the query that
- *     selects 1 from the branch's row in {@code assent_branch}. Its result must not affect the branch's isolation. If
- *     it is null, the SDK calls {@link Dialect#hasUncommittedChanges} and reads that row
+ * @param intactQuery builds the query that checks that a branch has lost no work (rule P10), from the query that
+ *     selects 1 from the branch's row in {@code assent_branch}. The built query must not affect the branch's isolation,
+ *     for example by taking its snapshot. If this function is null, the SDK instead calls {@link
+ *     Dialect#hasUncommittedChanges} and reads that row
  * @param sessionSettings creates the object that restores the settings of a connection
- * @param commitsImplicitly tests whether one of the {@link SqlText#statements} may commit a branch although it is not
- *     {@code COMMIT}
+ * @param commitsImplicitly tests whether a statement other than {@code COMMIT} may commit a branch. It receives one
+ *     element of {@link SqlText#statements}, which for most statements is only the first word
  */
 public record DatabaseTraits(
         String tablePrefix,

@@ -16,7 +16,8 @@ public interface PipelinedInsert {
     enum Timing {
         /** As the first statement of its transaction, so that no savepoint precedes it. */
         FIRST,
-        LATER,
+        /** In a transaction in which other statements may have preceded it. */
+        NOT_FIRST,
         /** In a transaction that is rolled back at once, so that the next statement begins a new one. */
         TRIAL
     }

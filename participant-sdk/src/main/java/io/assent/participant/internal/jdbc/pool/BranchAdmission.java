@@ -25,11 +25,12 @@ import java.util.concurrent.TimeoutException;
  *
  * <ul>
  *   <li>The transaction with the most other branches is served first.
- *   <li>A transaction may exceed the limit by one connection for each other branch, up to {@value #RESERVE}.
+ *   <li>A transaction may exceed the pool's limit by one connection for each of its other branches, but by at most
+ *       {@value #RESERVE}.
  * </ul>
  *
- * <p>A transaction that opens up to three branches in sequence therefore waits only for transactions that are further
- * ahead. Deadlock detection covers the others.
+ * <p>A transaction that opens up to three branches in sequence therefore waits only for transactions that already have
+ * more branches. Deadlock detection covers transactions that open more than three, or open them concurrently.
  *
  * <p>The queue has one entry for each waiting thread. This class is thread-safe.
  */
@@ -57,9 +58,10 @@ public final class BranchAdmission {
         this.limit = limit;
     }
 
-    /** Waits until the permit is granted. */
+    /** Waits until the permit is granted, which entitles its branch to a connection. */
     void acquire(BranchPermit permit, Duration timeout) throws SQLException {
         Request request = enqueue(permit);
+        // Lets the deadlock detector cancel this wait, which it sees only if waitingHolders() lists the permit.
         permit.begin(reason -> request.result().complete(Optional.of(reason)));
         boolean acquired = false;
         try {

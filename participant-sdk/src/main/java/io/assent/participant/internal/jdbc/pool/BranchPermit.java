@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A branch's claim on a connection of the pool, which {@link BranchAdmission} grants.
  *
- * <p>The permit is also the deadlock detector's view of the branch. The branch's thread encloses everything that can
- * block in {@link #begin} and {@link #end}. The detector finds the branch's lock waits by its {@link #session}, and
- * ends the wait of a victim with {@link #cancel}. This class is thread-safe.
+ * <p>The permit is also the deadlock detector's view of the branch. The branch's thread calls {@link #begin}
+ * before everything that can block, and {@link #end} after it. The detector finds the branch's lock waits by its
+ * {@link #session}, and ends the wait of a victim with {@link #cancel}. This class is thread-safe.
  */
 public final class BranchPermit {
 
@@ -34,7 +34,10 @@ public final class BranchPermit {
             this.interrupt = interrupt;
         }
 
-        /** Returns the transaction that this waits for outside the database, as for a file's lock, or null. */
+        /**
+         * Returns the transaction that holds the lock for which this activity waits outside the database, such as a
+         * file's lock. Returns null if no such holder is known.
+         */
         @Nullable
         public TransactionId blocker() {
             return blocker;
@@ -85,11 +88,12 @@ public final class BranchPermit {
     }
 
     /**
-     * Returns whether the transaction may have other branches while this one waits for a connection, so that the wait
-     * can be part of a deadlock. That is so if such branches are known. A called service must always assume it, because
-     * it does not learn of the branches that concurrent calls have opened.
+     * Returns whether the transaction may have other branches, so that this branch's wait for a connection can be part
+     * of a deadlock. In the initiator, that is so only if other branches are known. A called service must always assume
+     * it, because it does not learn of the branches that concurrent calls have opened.
      *
-     * <p>Call this only during that wait, because only its {@link Activity} knows whether the service was called.
+     * <p>Call this method only while the branch waits for a connection. It relies on the {@link Activity} of that wait
+     * to tell a called service from the initiator.
      */
     boolean mayHaveOtherBranches() {
         Activity connectionWait = activity;
@@ -107,8 +111,8 @@ public final class BranchPermit {
     }
 
     /**
-     * Returns whether the session's name was read in the branch's own transaction. Otherwise it may belong to someone
-     * else, because a pooler such as PgBouncer can give each transaction another session.
+     * Returns whether the session's name was read in the branch's own transaction. Otherwise the session may now serve
+     * another transaction, because a pooler such as PgBouncer can give each transaction a different session.
      */
     public boolean isSessionConfirmed() {
         return sessionConfirmed;
@@ -166,8 +170,8 @@ public final class BranchPermit {
     }
 
     /**
-     * Counts the transaction's branches elsewhere. A caller of an earlier release does not list all open branches, but
-     * only those that wait for its call, so the longer list counts.
+     * Counts the transaction's other branches, by the longer of two lists. {@code live} normally has all open branches.
+     * A caller of an earlier release lists only the branches that wait for its call, which are in {@code waiting}.
      */
     private static int countOtherBranches() {
         TransactionContext context = TransactionContext.current();

@@ -6,8 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a physical connection once, and postpones that while the connection holds a prepared branch that would be lost
- * with it (rule P8). This class is thread-safe, because the pool closes connections on its own threads.
+ * Closes a physical connection at most once. A requested close is postponed while the connection holds a prepared
+ * branch that closing would lose (rule P8). This class is thread-safe, because the pool closes connections on its own
+ * threads.
  */
 final class CloseGuard {
 
@@ -16,7 +17,7 @@ final class CloseGuard {
     private enum State {
         OPEN,
         HOLDS_PREPARED_BRANCH,
-        /** Still holds the prepared branch, and closes when that is decided. */
+        /** A close has been requested, and happens when the prepared branch has ended. */
         CLOSE_POSTPONED,
         CLOSED
     }
@@ -42,7 +43,7 @@ final class CloseGuard {
         return next == State.OPEN;
     }
 
-    /** Closes the connection as soon as that loses no prepared branch. */
+    /** Closes the connection now, or after its prepared branch has ended if it holds one. */
     void requestClose() {
         State next = change(current -> switch (current) {
             case OPEN, CLOSED -> State.CLOSED;

@@ -23,7 +23,10 @@ public final class DataSourceChain {
 
     private DataSourceChain() {}
 
-    /** Returns the last delegating data source of the chain that starts here, or null if this is not one. */
+    /**
+     * Returns the innermost {@link DelegatingDataSource} of the chain that starts with the given data source, or null
+     * if that data source does not delegate to a fixed target.
+     */
     public static @Nullable DelegatingDataSource lastDelegating(DataSource dataSource) {
         DelegatingDataSource last = null;
         DataSource next = dataSource;
@@ -39,13 +42,13 @@ public final class DataSourceChain {
         return last;
     }
 
-    /** Recognizes a proxy such as that of a scoped bean, which counts as the end of the chain. */
+    /** Returns whether the data source is a proxy whose target can change, such as that of a scoped bean. */
     private static boolean hasChangingTarget(DataSource dataSource) {
         return dataSource instanceof Advised advised
                 && !advised.getTargetSource().isStatic();
     }
 
-    /** Returns the data source behind all delegating ones. */
+    /** Returns the target of {@link #lastDelegating}, or the given data source if there is no such wrapper. */
     public static DataSource end(DataSource dataSource) {
         DelegatingDataSource last = lastDelegating(dataSource);
         return last == null ? dataSource : Objects.requireNonNull(last.getTargetDataSource());

@@ -21,17 +21,20 @@ import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.util.ClassUtils;
 
 /**
- * Opens XA connections through a JDBC driver, as the application's pool does. It serves drivers that wrap another one,
- * and PostgreSQL's, whose own XA data source discards the properties of plug-ins such as {@code cloudSqlInstance}.
+ * Opens connections through a JDBC driver, as the application's pool does, and adds XA to them.
+ *
+ * <p>The SDK uses this class in two cases: for a driver that wraps another driver, and for PostgreSQL. PostgreSQL's own
+ * XA data source discards the properties of plug-ins, such as {@code cloudSqlInstance}.
  */
 final class DriverXaDataSource extends AbstractDriverBasedDataSource implements XADataSource {
 
     /**
-     * The classes with which a database's own driver adds XA to a connection. The SDK does not depend on the drivers.
+     * The classes with which a database's own driver adds XA to a connection. They are given by name, because the SDK
+     * does not depend on the drivers.
      *
      * @param connectionType the name of the driver's connection class or interface
      * @param xaType the name of the driver's {@link XAConnection} class
-     * @param arguments returns the arguments of that class's constructor, which is selected by their number
+     * @param arguments returns the constructor arguments for {@code xaType}. Their number selects the constructor.
      */
     private record XaAdapter(String connectionType, String xaType, Function<Connection, List<Object>> arguments) {
 

@@ -19,15 +19,16 @@ final class JdbcUrl {
     private static final Pattern DRUID_SETTING = Pattern.compile("druid\\.|config\\.(decrypt|file)");
 
     /**
-     * With this option, which JTA managers recommend, the MySQL and MariaDB drivers move an XA connection to whichever
-     * session began an XID. The SDK keeps each branch on its session itself, and two branches would then share one.
+     * Matches an option of the MySQL and MariaDB drivers that JTA transaction managers recommend. With it, the driver
+     * moves an XA connection to whichever session began an XID, so two branches could share one session. The SDK does
+     * not need the option, because it keeps each branch on its own session.
      */
     private static final Pattern PINNING = Pattern.compile("(?i)(?<=[?&(,])(pinGlobalTxToPhysicalConnection)(=\\w*)?");
 
     private JdbcUrl() {}
 
     /**
-     * Adds the properties to the URL, and disables an option that is meant for another transaction manager.
+     * Adds the properties to the URL, and disables {@link #PINNING pinGlobalTxToPhysicalConnection}.
      *
      * @param xaType the class name of the XA data source, because each driver parses URLs differently
      */

@@ -16,21 +16,22 @@ public final class NetworkTimeout {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkTimeout.class);
 
     private final Connection connection;
-    private final Duration limit;
+    private final Duration sdkTimeout;
 
-    /** The driver's own socket timeout in milliseconds, or 0. A shorter one stays in force. */
-    private final int configured;
+    /** The driver's own socket timeout in milliseconds, or 0 if it has none. This class never sets a longer one. */
+    private final int driverMillis;
 
-    private int current = -1;
+    /** The timeout that this class has last set on the connection, or -1 if it has set none. */
+    private int currentMillis = -1;
 
     NetworkTimeout(Connection connection, Duration limit) {
         this.connection = connection;
-        this.limit = limit;
-        this.configured = configured(connection);
+        this.sdkTimeout = limit;
+        this.driverMillis = driverTimeout(connection);
         useSdkTimeout();
     }
 
-    private static int configured(Connection connection) {
+    private static int driverTimeout(Connection connection) {
         try {
             return connection.getNetworkTimeout();
         } catch (SQLException e) {
@@ -41,20 +42,20 @@ public final class NetworkTimeout {
 
     /** Applies the limit for XA calls and the SDK's own statements. */
     public void useSdkTimeout() {
-        set(limit);
+        set(sdkTimeout);
     }
 
     /** Applies the limit for the application's statements. */
     public void allowUntil(Deadline deadline) {
-        set(deadline.left().plus(limit));
+        set(deadline.left().plus(sdkTimeout));
     }
 
     private void set(Duration timeout) {
-        int millis = (int) Math.min(timeout.toMillis(), configured > 0 ? configured : Integer.MAX_VALUE);
-        if (millis != current) {
+        int millis = (int) Math.min(timeout.toMillis(), driverMillis > 0 ? driverMillis : Integer.MAX_VALUE);
+        if (millis != currentMillis) {
             try {
                 connection.setNetworkTimeout(Runnable::run, millis);
-                current = millis;
+                currentMillis = millis;
             } catch (SQLException e) {
                 LOG.debug("Failed to set the network timeout", e); // The connection is closed, or has no such limit.
             }

@@ -123,8 +123,8 @@ public record PoolSettings(
     }
 
     /**
-     * Reads the login from the same sources as HikariCP, in the same order. This needs reflection, because an
-     * application on Spring Boot 3.5 may have a version of HikariCP that lacks some of them.
+     * Reads the user and the password from the same sources as HikariCP, in the same order. This needs reflection,
+     * because an application on Spring Boot 3.5 may have a version of HikariCP that lacks some of those sources.
      */
     private static Credentials currentCredentials(HikariDataSource pool) {
         // Providers exist since HikariCP 7.

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * SQL statements. Without a branch, these calls reach the driver.
  *
  * <p>On MariaDB and MySQL, auto-commit stays off between branches to save round trips. Without a branch, {@code
- * createStatement}, {@code prepareStatement} and {@code getAutoCommit} therefore restore it first.
+ * createStatement}, {@code prepareStatement} and {@code getAutoCommit} therefore switch auto-commit on again first.
  */
 final class SessionConnectionHandler implements InvocationHandler {
 
@@ -49,8 +49,8 @@ final class SessionConnectionHandler implements InvocationHandler {
     @Override
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
         boolean asksForSession = args != null && args[0] == XaSession.class;
-        if (!asksForSession && fixesIsolationLevel(method)) {
-            session.isolationControl().markUsed();
+        if (!asksForSession && preventsRestart(method)) {
+            session.isolationControl().markUsed(); // Keeps the branch at its current isolation level.
         }
         return switch (method.getName()) {
             case "close", "abort" -> {
@@ -86,14 +86,15 @@ final class SessionConnectionHandler implements InvocationHandler {
     }
 
     /**
-     * Returns whether the branch can no longer restart at another isolation level after this call, because that would
-     * undo the call's effect. A savepoint does not count, because it is set again after a restart.
+     * Returns whether this call rules out a restart of the branch at another isolation level. {@link IsolationControl}
+     * restarts by rolling back, which would undo the call's effect. A savepoint does not count, because it is set again
+     * after a restart.
      */
-    private static boolean fixesIsolationLevel(Method method) {
+    private static boolean preventsRestart(Method method) {
         return IsolationControl.isUse(method) && !method.getName().equals("setSavepoint");
     }
 
-    /** Returns the isolation level from a cache, because it is queried for every branch and costs a round trip. */
+    /** Returns the isolation level. It is cached, because each branch needs it and a query costs a round trip. */
     private int isolation() throws SQLException {
         if (isolation == Connection.TRANSACTION_NONE) {
             isolation = physical.getTransactionIsolation();

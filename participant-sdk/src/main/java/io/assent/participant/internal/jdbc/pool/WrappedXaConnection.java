@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The XA connection of a driver that wraps the database's own driver.
+ * The XA connection of a driver that wraps the database's own driver, such as the AWS Advanced JDBC Wrapper.
  *
- * <p>Statements pass through the wrapper, which may log or rewrite them. The commands that prepare and complete a branch
- * go directly to the inner connection, so that the wrapper cannot repeat them on another one. Once the wrapper has
- * replaced its inner connection, as in a failover, this connection counts as lost.
+ * <p>Statements pass through the wrapper, which may log or rewrite them. The commands that prepare and complete a
+ * branch go directly to the inner connection, so that the wrapper cannot repeat them on another connection. Once the
+ * wrapper has replaced its inner connection, as in a failover, this XA connection counts as lost.
  */
 final class WrappedXaConnection implements XAConnection {
 
@@ -34,8 +34,9 @@ final class WrappedXaConnection implements XAConnection {
         this.innerType = innerType;
         this.inner = inner;
         this.innerXa = innerXa;
-        // When the AWS wrapper leaves a connection, it restores the first auto-commit mode that it has seen there.
-        // Switching auto-commit on would commit an open branch on PostgreSQL, so that first mode must be off.
+        // When the AWS wrapper gives up an inner connection, it restores the first auto-commit mode that it has seen
+        // there. Switching auto-commit on would commit an open branch on PostgreSQL. The first two calls therefore make
+        // the wrapper see the mode "off" first, and the third returns to the usual mode of a new connection.
         inner.setAutoCommit(false);
         wrapper.setAutoCommit(false);
         wrapper.setAutoCommit(true);
@@ -46,7 +47,7 @@ final class WrappedXaConnection implements XAConnection {
         return untilReplaced(wrapper);
     }
 
-    /** Returns the connection for a dialect that prepares with its own SQL. */
+    /** Returns a connection that bypasses the wrapper, for a dialect that prepares with its own SQL. */
     Connection direct() {
         return untilReplaced(inner);
     }

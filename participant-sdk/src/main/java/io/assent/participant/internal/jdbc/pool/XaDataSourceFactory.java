@@ -52,6 +52,7 @@ public final class XaDataSourceFactory {
         }
         String type = xaClassName(pool.driver(), url);
         if (type == null) {
+            // The driver has no known XA class, but it may wrap a driver that has one.
             XADataSource wrapping = throughWrappingDriver(pool, url, name);
             return () -> wrapping;
         }
@@ -109,8 +110,8 @@ public final class XaDataSourceFactory {
     }
 
     /**
-     * Returns the name of the XA data source class, or null if none is known. It prefers that of the pool's driver,
-     * because the MariaDB and MySQL drivers can stand in for each other, so the URL alone does not decide.
+     * Returns the name of the XA data source class, or null if none is known. The pool's driver class takes precedence
+     * over the URL, because the MariaDB and MySQL drivers can stand in for each other.
      */
     private static @Nullable String xaClassName(@Nullable String driver, String url) {
         DatabaseDriver byClass = Arrays.stream(DatabaseDriver.values())

@@ -66,7 +66,10 @@ public final class XaPool implements AutoCloseable {
         this.pool = new HikariDataSource(config);
     }
 
-    /** Returns the pool as a source of connections for the SDK's own local transactions. */
+    /**
+     * Returns a source of connections for the SDK's own local transactions. It is the whole pool, because the spares
+     * are not particular sessions, but the capacity that {@link BranchAdmission} withholds from branches.
+     */
     public DataSource spares() {
         return pool;
     }
@@ -85,8 +88,8 @@ public final class XaPool implements AutoCloseable {
      * Borrows a session for a branch.
      *
      * @param maxWait how long to wait for a session, capped by the pool's own limit
-     * @throws SQLException if no session becomes available in time or none can be opened. Its own message
-     *     may be sent to other services
+     * @throws SQLException if no session becomes available in time or none can be opened. Its message, unlike that of
+     *     its cause, is safe to send to other services
      */
     public BorrowedSession borrow(BranchPermit permit, Duration maxWait) throws SQLException {
         admission.acquire(permit, maxWait.compareTo(connectionTimeout) < 0 ? maxWait : connectionTimeout);
@@ -129,7 +132,8 @@ public final class XaPool implements AutoCloseable {
             if (reusable) {
                 connection.close();
             } else {
-                pool.evictConnection(connection); // A close would try to reset the evicted connection's settings.
+                // No close() follows, because it would try to reset the settings of the evicted connection.
+                pool.evictConnection(connection);
             }
         } catch (SQLException | RuntimeException e) {
             LOG.debug("Discarded a connection that could not be returned to the pool", e);
@@ -140,8 +144,9 @@ public final class XaPool implements AutoCloseable {
     }
 
     /**
-     * Closes the pool, unless closing would roll back prepared branches and a session is still borrowed. The pool then
-     * stays open, because the end of the process leaves those branches prepared.
+     * Closes the pool, unless that could roll back a prepared branch. That risk exists while a session is borrowed, on
+     * an engine that rolls back a prepared branch when its connection is closed. The pool then stays open until the
+     * process exits, which leaves such a branch prepared.
      */
     @Override
     public void close() {

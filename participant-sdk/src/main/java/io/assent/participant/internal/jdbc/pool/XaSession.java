@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * calls {@link #end} and {@link #prepare}. Returning the session to the pool calls {@link #endBranch}.
  *
  * <p>The connection is a proxy, which a {@link SessionConnectionHandler} implements. While a branch is associated, no
- * call on it ends the branch. While the session must keep a prepared branch, no call closes it, even if the pool tries
- * to, because H2 would roll that branch back (rule P8).
+ * call on the proxy ends the branch. While the session must keep a prepared branch, no call on the proxy closes the
+ * connection, not even a call by the pool, because H2 would roll that branch back (rule P8).
  *
  * <p>A <em>branch's row</em> is the row that the branch inserts into {@code assent_branch}. If it is still there at
  * prepare, no error has rolled back the branch's work unnoticed (rule P10).
@@ -69,13 +69,16 @@ public final class XaSession {
     /** The database's own ID of this session, by which it reports lock waits. Read for the first branch. */
     private @Nullable String id;
 
-    /** The identity of the session's server for {@link #canCancel}, or null if none is compared. Read with the ID. */
+    /**
+     * The identity of the session's server, which {@link #canCancel} compares. It is read together with the {@link
+     * #id}, and is null if the driver needs no such check or the identity could not be read.
+     */
     private volatile @Nullable String server;
 
-    /** Whether the driver's {@code abort} also ends the session by its number, as MariaDB's does. */
+    /** Whether the driver's {@code abort} also sends a {@code KILL} with the session's ID, as MariaDB's does. */
     private volatile boolean abortSendsKill;
 
-    /** The permit of the latest branch. */
+    /** The latest branch's claim on this connection, through which the deadlock detector observes the branch. */
     private @Nullable BranchPermit permit;
 
     /** Null unless the latest branch has postponed the insert of its row. */
@@ -140,6 +143,7 @@ public final class XaSession {
             identifyServer();
             id = engine.lockWaits().sessionOf(physical);
         }
+        // The ID is unconfirmed, because a pooler such as PgBouncer can run the branch in another database session.
         next.setSession(id, /* confirmed= */ false);
         permit = next;
     }
@@ -161,7 +165,8 @@ public final class XaSession {
 
     /** Starts a branch. From now on, no call on the {@link #connection} ends it. */
     public void begin(Xid branch) throws XAException, SQLException {
-        // A driver that reconnects by itself would otherwise go on to commit each statement separately.
+        // In auto-commit mode, some drivers ignore the fetch size. A driver that reconnects by itself would go on to
+        // commit each statement separately.
         if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             physical.setAutoCommit(false);
             autoCommitOff = true;
@@ -192,7 +197,10 @@ public final class XaSession {
         return deferredRow != null && deferredRow.isPending() && inBranch;
     }
 
-    /** Inserts the branch's row if that is pending. It must precede the first query and action, and the prepare. */
+    /**
+     * Inserts the branch's row if the insert is still postponed. The row must exist before the branch runs its first
+     * query, records an action in the {@code ActionJournal}, or prepares.
+     */
     public void insertDeferredRow() throws SQLException {
         if (deferredRow != null && inBranch) {
             deferredRow.insert(handler.latestSavepoint());
@@ -214,8 +222,9 @@ public final class XaSession {
     }
 
     /**
-     * Calls XA end. Before a rollback, the call is skipped if the database has already ended the branch's work, because
-     * the database would reject it and the driver would log that error.
+     * Calls XA end. The flag {@code TMFAIL} announces a rollback. With that flag, the call is skipped if the database
+     * has already ended the branch's work, because the database would reject the call and the driver would log that
+     * error.
      */
     public void end(Xid branch, int flag) throws XAException {
         boolean wouldBeRejected = flag == XAResource.TMFAIL && endedByDatabase;
@@ -239,7 +248,7 @@ public final class XaSession {
     }
 
     /**
-     * Calls XA prepare. If the resource {@linkplain #checksAtPrepare can}, it first checks that the branch has its row.
+     * Calls XA prepare. If {@link #checksAtPrepare} is true, it first checks that the branch still has its row.
      *
      * @param rowQuery returns the query that finds the branch's row
      */
@@ -256,7 +265,13 @@ public final class XaSession {
         return engine;
     }
 
-    /** Returns whether the last unit of work that selected a schema, role or parameter did nothing else. */
+    /**
+     * Returns whether a unit of work of this branch has selected a tenant, by setting a schema, role or parameter,
+     * without accessing any data. Only the last unit that has selected a tenant counts. The setting has ended with that
+     * unit, so {@code TenantSelection} rejects a later unit that relies on it.
+     *
+     * <p>Only the initiating service records such a selection.
+     */
     public boolean hasUnusedSelection() {
         return unusedSelection;
     }
@@ -281,8 +296,8 @@ public final class XaSession {
         try {
             networkTimeout.useSdkTimeout();
             engine.afterBranch(physical);
-            // MariaDB and MySQL keep auto-commit off, because switching it on would cost a round trip now, and another
-            // one for the next branch.
+            // If auto-commit is off only because the driver may reconnect, as on MariaDB and MySQL, it stays off.
+            // Switching it on would cost a round trip now, and another one for the next branch.
             if (dialect.needsAutoCommitOff()) {
                 restoreAutoCommit();
             }
@@ -339,9 +354,9 @@ public final class XaSession {
     }
 
     /**
-     * Aborts the connection, because a close can wait for the running statement. No {@code KILL} may be sent if it
-     * could {@linkplain #canCancel reach another server}. The driver's plain {@code abort} is used then, or nothing at
-     * all if even that sends a {@code KILL}.
+     * Aborts the connection, because a close can wait for the running statement. The dialect's way to do that can send
+     * a {@code KILL}, so it is used only if {@link #canCancel} is true. Otherwise the driver's plain {@code abort} is
+     * used, or nothing at all if even that sends a {@code KILL}.
      */
     private void abortSafely() {
         if (canCancel()) {
@@ -352,8 +367,9 @@ public final class XaSession {
     }
 
     /**
-     * Returns whether the driver's cancellation would reach this session's server. After a failover, the same address
-     * leads to a server on which the session's number belongs to someone else, whose query {@code KILL} would end.
+     * Returns whether the driver's cancellation would reach this session's server. Some drivers cancel by sending
+     * {@code KILL} with the session's ID over a new connection. After a failover, that connection leads to another
+     * server, where the same ID belongs to someone else's session.
      */
     public boolean canCancel() {
         String own = server;
@@ -378,7 +394,10 @@ public final class XaSession {
         closeQuietly(xaConnection::close);
     }
 
-    /** No failure may skip the next step. On Java 24, {@code abort} throws a SecurityException up to pgjdbc 42.7.5. */
+    /**
+     * Runs one step of closing, and only logs a failure, so that the later steps still run. That includes unchecked
+     * exceptions: on Java 24, {@code abort} throws a SecurityException up to pgjdbc 42.7.5.
+     */
     private static void closeQuietly(JdbcCall closing) {
         try {
             closing.run();

@@ -12,7 +12,10 @@ import javax.sql.XAConnection;
 import javax.sql.XADataSource;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** Adapts XA connections for a pool that supports only JDBC. Each connection is an {@link XaSession} proxy. */
+/**
+ * Adapts XA connections for a pool that supports only JDBC. Each connection that it returns is the JDBC proxy of a new
+ * {@link XaSession}.
+ */
 final class XaSessionSource extends AbstractDataSource {
 
     private final Supplier<XADataSource> xaDataSource;

@@ -19,7 +19,7 @@ import org.springframework.util.ClassUtils;
 /**
  * Applies the filters of a Druid pool to the application's statements, and keeps the SDK's commands away from them.
  *
- * <p>A branch takes no connection from that pool, and would lose the filters without {@link #apply}.
+ * <p>A branch uses a connection of the SDK's own pool, so its statements would skip the filters without {@link #apply}.
  *
  * <p>One filter, the SQL firewall {@code wall}, rejects the commands with which the SDK inspects the server and limits
  * lock waits. The SDK avoids it in one of two ways:
@@ -41,7 +41,7 @@ public final class DruidFilters {
 
     private DruidFilters() {}
 
-    /** Puts the pool's filters in front of a connection from elsewhere. They see it as a new connection. */
+    /** Puts the pool's filters in front of a connection that is not from that pool. They see it as a new connection. */
     public static Connection apply(DataSource pool, Connection connection) throws SQLException {
         return PRESENT ? Library.apply(pool, connection) : connection;
     }
@@ -61,12 +61,18 @@ public final class DruidFilters {
         return EXEMPT.get() != null;
     }
 
-    /** Returns a view of a connection, directly from its pool, on which {@link #exempt} takes effect. */
+    /**
+     * Returns a view on which {@link #exempt} takes effect. The connection must come directly from its pool, without a
+     * wrapper, or it is returned unchanged.
+     */
     public static Connection allowExemptions(Connection pooled) {
         return PRESENT ? Library.allowExemptions(pooled) : pooled;
     }
 
-    /** Returns the class of a custom filter that acts when a connection is borrowed, which a branch does not do. */
+    /**
+     * Returns the class of a custom filter that acts when a connection is borrowed. A branch would skip that action,
+     * because it does not borrow from the pool.
+     */
     public static Optional<Class<?>> actingOnBorrow(DataSource pool) {
         return PRESENT ? Library.actingOnBorrow(pool) : Optional.empty();
     }
@@ -81,8 +87,11 @@ public final class DruidFilters {
         private static final PartialProxies PREPARING =
                 new PartialProxies(method -> method.getName().equals("prepareStatement"));
 
-        /** Includes the rollback, because a pooled connection ignores that unless it has seen a statement. */
-        private static final PartialProxies UNFILTERED = new PartialProxies(
+        /**
+         * Selects the methods that {@link #bypass} sends to the driver's connection. They include {@code rollback},
+         * because Druid ignores a rollback unless it has seen a statement, and it does not see the bypassing ones.
+         */
+        private static final PartialProxies BYPASSING = new PartialProxies(
                 method -> method.getName().matches("createStatement|prepareStatement|getMetaData|rollback"));
 
         static Connection apply(DataSource pool, Connection connection) throws SQLException {
@@ -95,7 +104,8 @@ public final class DruidFilters {
                     Connection.class,
                     filtered,
                     (proxy, method, args) -> JdbcProxies.forward(isExempt() ? connection : filtered, method, args));
-            // The firewall can forbid unwrapping, by which the SDK recognizes its own connections.
+            // The SDK recognizes its own connections by unwrapping them. The firewall can forbid that, so those calls
+            // skip the filters.
             return UNWRAPPING.of(
                     Connection.class,
                     exempting,
@@ -123,12 +133,13 @@ public final class DruidFilters {
                 return pooled;
             }
             Connection raw = pooled.unwrap(ConnectionProxyImpl.class).getRawObject();
-            return UNFILTERED.of(
+            return BYPASSING.of(
                     Connection.class, pooled, (proxy, method, args) -> JdbcProxies.forward(raw, method, args));
         }
 
         static Connection allowExemptions(Connection connection) {
-            // A subclass is one of the SDK's own connections, which a router has passed on.
+            // A subclass of DruidPooledConnection is one of the SDK's own connections (see ConnectionSubclass), which a
+            // routing data source has passed on.
             if (!(connection instanceof DruidPooledConnection pooled)
                     || pooled.getClass() != DruidPooledConnection.class
                     || !(pooled.getConnection() instanceof ConnectionProxy filtered)) {
@@ -139,7 +150,8 @@ public final class DruidFilters {
                     return JdbcProxies.forward(pooled, method, args);
                 }
                 if (pooled.getTransactionInfo() == null) {
-                    Sql.execute(pooled, "SELECT 1"); // Druid ignores a rollback unless it has seen a statement.
+                    // Druid ignores a rollback unless it has seen a statement, and it will not see the exempt one.
+                    Sql.execute(pooled, "SELECT 1");
                 }
                 return JdbcProxies.forward(filtered.getRawObject(), method, args);
             });

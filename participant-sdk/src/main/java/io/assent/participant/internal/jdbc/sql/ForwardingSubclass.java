@@ -78,7 +78,8 @@ public final class ForwardingSubclass<T extends InterceptedConnection> {
         if (owner.isInterface()) {
             return FORWARD;
         }
-        // A library that finds a method through getClass() may only invoke it if a public class declares it.
+        // A library that finds a method through getClass() can invoke it only if a public class declares it. The
+        // generated subclass therefore redeclares the public methods of non-public classes, and calls super.
         boolean hiddenByItsClass = Modifier.isPublic(method.getModifiers()) && !Modifier.isPublic(owner.getModifiers());
         return hiddenByItsClass ? CALL_SUPER : INHERIT;
     }

@@ -36,8 +36,8 @@ public abstract class InterceptedConnection implements Connection {
 
     private <S extends Statement> S intercept(Class<S> type, @Nullable String sql, ConnectionCall<S> creation)
             throws SQLException {
-        String prepared = Objects.requireNonNullElse(sql, "");
-        return InterceptedStatement.proxy(type, newStatement(prepared, creation), prepared, this, this::onStatement);
+        String sqlText = Objects.requireNonNullElse(sql, "");
+        return InterceptedStatement.proxy(type, newStatement(sqlText, creation), sqlText, this, this::onStatement);
     }
 
     @Override

@@ -28,14 +28,15 @@ public final class InterceptedStatement {
 
     private final Statement target;
 
-    /** The SQL of a prepared statement, or an empty text for a plain one. */
-    private final String prepared;
+    /** The SQL of a {@link PreparedStatement}, or the empty string for a plain {@link Statement}. */
+    private final String preparedSql;
 
+    /** The classification of {@link #preparedSql}, or null until it is first needed. */
     private @Nullable SqlText preparedText;
 
-    private InterceptedStatement(Statement target, String prepared) {
+    private InterceptedStatement(Statement target, String preparedSql) {
         this.target = target;
-        this.prepared = prepared;
+        this.preparedSql = preparedSql;
     }
 
     /**
@@ -50,7 +51,11 @@ public final class InterceptedStatement {
                 : result;
     }
 
-    /** Returns a proxy of the statement that has the given JDBC interface. */
+    /**
+     * Returns a proxy that implements the given JDBC interface for the statement.
+     *
+     * @param prepared the SQL of a {@link PreparedStatement}, or the empty string for a plain statement
+     */
     static <T> T proxy(Class<T> type, Statement target, String prepared, Object connection, SqlHandler handler) {
         InterceptedStatement statement = new InterceptedStatement(target, prepared);
         return PROXIES.of(
@@ -83,7 +88,7 @@ public final class InterceptedStatement {
 
         /** Returns the SQL that the call passes, or else that of the prepared statement, or else an empty text. */
         public String sql() {
-            return sqlOf(args, prepared);
+            return sqlOf(args, preparedSql);
         }
 
         /** Returns the classification of the {@link #sql}. */
@@ -92,7 +97,7 @@ public final class InterceptedStatement {
                 return SqlText.of(given);
             }
             if (preparedText == null) {
-                preparedText = SqlText.of(prepared);
+                preparedText = SqlText.of(preparedSql);
             }
             return preparedText;
         }
@@ -110,7 +115,7 @@ public final class InterceptedStatement {
             return target.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE;
         }
 
-        /** Passes the call on, for the most frequent methods without reflection. */
+        /** Passes the call on to the wrapped statement. The most frequent methods are called without reflection. */
         public @Nullable Object proceed() throws Throwable {
             if (args == null && target instanceof PreparedStatement statement) {
                 if (addsToBatch()) {

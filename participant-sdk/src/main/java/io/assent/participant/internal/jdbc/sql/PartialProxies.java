@@ -37,7 +37,8 @@ public final class PartialProxies {
 
     /** Creates a proxy with identity-based equality. The handler receives null if a method has no arguments. */
     public <T> T of(Class<T> type, Object target, InvocationHandler handler) {
-        Factory known = factories.get(type); // computeIfAbsent locks if two types share a bin.
+        // get() never locks, whereas computeIfAbsent can lock even for a present key if two keys share a hash bucket.
+        Factory known = factories.get(type);
         Factory factory = known != null ? known : factories.computeIfAbsent(type, this::generate);
         return type.cast(factory.newInstance(callbacks(target, handler)));
     }
@@ -54,7 +55,7 @@ public final class PartialProxies {
         enhancer.setSuperclass(Base.class);
         enhancer.setInterfaces(new Class<?>[] {type});
         enhancer.setCallbackFilter(this::callbackOf);
-        // This instance only creates others, so it needs no real target.
+        // The proxy created here serves only as a factory for others, so its target and its handler are placeholders.
         enhancer.setCallbacks(callbacks(type, (proxy, method, args) -> proxy));
         return (Factory) enhancer.create();
     }

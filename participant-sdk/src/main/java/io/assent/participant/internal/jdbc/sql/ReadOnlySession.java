@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the database enforce that a connection only reads, since a function that a query calls might write.
  *
- * <p>In auto-commit mode, {@link #set} switches the whole session. That costs two round trips, so it is meant for queries
- * that {@linkplain SqlText#callsFunctions call functions} not known to be harmless. Inside a transaction, {@link
+ * <p>In auto-commit mode, {@link #set} switches the whole session. That costs two round trips, so it is meant for
+ * queries that {@linkplain SqlText#callsFunctions call functions} not known to be harmless. In a transaction, {@link
  * #restrictTransaction} affects only that transaction. H2 can do neither. An instance is used by one thread at a time.
  */
 public final class ReadOnlySession {
@@ -53,7 +53,10 @@ public final class ReadOnlySession {
         }
     }
 
-    /** Makes the open transaction read-only. It must not have written yet, because InnoDB begins it again. */
+    /**
+     * Makes the open transaction read-only. The transaction must not have written yet, because on MariaDB and MySQL
+     * this method starts a new one, which commits the earlier work.
+     */
     public void restrictTransaction() throws SQLException {
         String engine = connection.getMetaData().getDatabaseProductName();
         if (SESSION_COMMANDS.containsKey(engine)) {
@@ -64,7 +67,7 @@ public final class ReadOnlySession {
         }
     }
 
-    /** Returns whether the database rejected a write because this class made the session read-only. */
+    /** Returns whether the database rejected a write after this class made the session or a transaction read-only. */
     public boolean isReadOnlyViolation(SQLException failure) {
         return (sessionIsReadOnly || hasRestrictedTransaction) && READ_ONLY_SQL_STATE.equals(failure.getSQLState());
     }
@@ -77,7 +80,7 @@ public final class ReadOnlySession {
             LOG.info("Discarding a connection that could not be reset to read-write: {}", e.getMessage());
         }
         if (sessionIsReadOnly) {
-            discard();
+            discard(); // The switch has failed, or an open transaction has prevented it.
         }
     }
 

@@ -22,7 +22,7 @@ public final class Sql {
         }
     }
 
-    /** Returns the first column of at most {@code rows} rows, or of all rows if {@code rows} is 0. */
+    /** Returns the first column of at most the given number of {@code rows}, or of all rows if that number is 0. */
     public static List<String> column(Connection connection, int rows, String query, String... values)
             throws SQLException {
         return rows(connection, rows, row -> row.getString(1), query, values);
@@ -98,8 +98,8 @@ public final class Sql {
     }
 
     /**
-     * Describes a failure for another service. It adds only the SQL state, because a driver's message can contain the
-     * user, the host, or a URL with a password.
+     * Returns a message about a failure that is safe to send to another service. The message takes only the SQL state
+     * from the exception, because a driver's own text can contain the user, the host, or a URL with a password.
      */
     public static String summarize(String problem, Throwable failure) {
         Throwable source = failure instanceof SQLException ? failure : failure.getCause();

@@ -29,7 +29,10 @@ final class SqlScanner {
     /** The words after {@code FOR} in a query that locks rows. */
     private static final Set<String> LOCK_MODES = Set.of("UPDATE", "SHARE", "NO", "KEY");
 
-    /** The statements of which all tokens are kept, because their options decide whether they commit. */
+    /**
+     * The first words of the statements whose further tokens are also collected in {@link #statements}, because their
+     * options decide whether they commit.
+     */
     private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
 
     /** The token that stands for any string literal or quoted name. */
@@ -40,22 +43,22 @@ final class SqlScanner {
 
     private final String sql;
     private final Matcher tokens;
-    private final boolean multipleStatements;
+    private final boolean hasSemicolon;
     private final List<List<String>> statements = new ArrayList<>();
 
-    /** The kept tokens of the current statement. Empty until its first word. */
+    /** The current statement's entry in {@link #statements}. Empty until its first word has been read. */
     private List<String> statement = List.of();
 
     private String beforeLast = START;
     private String last = START;
 
     /** Whether the current statement begins with {@code EXPLAIN}. */
-    private boolean explained;
+    private boolean inExplain;
 
     SqlScanner(SqlSyntax syntax, String sql) {
         this.sql = sql;
         this.tokens = syntax.tokensOf(sql);
-        this.multipleStatements = sql.indexOf(';') >= 0;
+        this.hasSemicolon = sql.indexOf(';') >= 0;
     }
 
     /** Returns the {@link SqlText#statements} that {@link #scan} has found. */
@@ -63,7 +66,7 @@ final class SqlScanner {
         return statements;
     }
 
-    /** Reads the text, and returns the strongest effect of its statements. */
+    /** Reads the text, and returns the strongest effect of its statements, in the order of {@link SqlEffect}. */
     SqlEffect scan() {
         SqlEffect effect = READS;
         while (!knowsEnough(effect) && tokens.find()) {
@@ -86,13 +89,14 @@ final class SqlScanner {
 
     /** Returns whether the rest of the text can change neither the effect nor the statements. */
     private boolean knowsEnough(SqlEffect effect) {
-        return effect == CHANGES && !multipleStatements && !statement.isEmpty() && !keepsOptions();
+        return effect == CHANGES && !hasSemicolon && !statement.isEmpty() && !keepsOptions();
     }
 
     private static boolean isComment(String text) {
         return text.startsWith("--") || text.startsWith("/*");
     }
 
+    /** Returns the token for text that is not a word. Such text is either a single character or quoted. */
     private static String symbolOf(String text) {
         return text.length() > 1 ? QUOTED : text;
     }
@@ -128,7 +132,7 @@ final class SqlScanner {
      */
     private void advancePast(String token) {
         if (isAtStart()) {
-            explained = "EXPLAIN".equals(token);
+            inExplain = "EXPLAIN".equals(token);
         }
         boolean leadingParenthesis = isAtStart() && "(".equals(token);
         if (";".equals(token)) {
@@ -157,12 +161,12 @@ final class SqlScanner {
     }
 
     /**
-     * Returns whether the last token began a change inside another statement, as in {@code WITH x AS (DELETE FROM t)},
-     * {@code WITH x AS (...) UPDATE t} or {@code EXPLAIN ANALYZE DELETE FROM t}. A keyword or a name must follow, which
-     * rules out a function such as {@code REPLACE(a, b, c)}.
+     * Returns whether the previous token, {@link #last}, has begun a change inside another statement, as in
+     * {@code WITH x AS (DELETE FROM t)}, {@code WITH x AS (...) UPDATE t} or {@code EXPLAIN ANALYZE DELETE FROM t}. The
+     * given token must be a keyword or a name, which rules out a function such as {@code REPLACE(a, b, c)}.
      */
     private boolean continuesNestedChange(String token) {
-        boolean statementMayBeginThere = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
+        boolean statementMayBeginThere = inExplain || "(".equals(beforeLast) || ")".equals(beforeLast);
         boolean isKeywordOrName = Character.isLetter(token.charAt(0)) || QUOTED.equals(token) || "_".equals(token);
         return CHANGING.contains(last) && statementMayBeginThere && isKeywordOrName;
     }

@@ -12,15 +12,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The SQL of one JDBC call, with the facts that the SDK's checks need about it. {@link SqlScanner} reads each text once.
+ * The SQL of one JDBC call, with the facts that the SDK's checks need about it. {@link SqlScanner} reads each text
+ * once.
  *
  * @param text the SQL, which may consist of several statements
  * @param effect the effect of all statements
  * @param statements the first word of each statement in upper case. For {@code SET} and {@code CREATE}, whose options
  *     decide whether they commit, the remaining tokens follow
  * @param callsFunctions whether a query calls a function that might change data
- * @param ordinary whether the text is one query or change that can affect neither the transaction nor the session, as
- *     far as it shows. Most statements are, and a branch skips those checks for them
+ * @param ordinary whether the text is a single query or change that shows no sign of affecting the transaction or the
+ *     session. Most SQL is ordinary, and a branch does not check it for commits, savepoints or changed settings
  */
 public record SqlText(
         String text, SqlEffect effect, List<List<String>> statements, boolean callsFunctions, boolean ordinary) {
@@ -72,7 +73,10 @@ public record SqlText(
         return known != null ? known : RECENT.computeIfAbsent(sql, SqlText::tokenize);
     }
 
-    /** Returns whether a statement certainly changes rows, unlike a procedure or a locking query. */
+    /**
+     * Returns whether one of the statements is an {@code INSERT}, an {@code UPDATE} or a similar write. A procedure
+     * call or a locking query does not count, even if its {@link #effect} is {@link SqlEffect#CHANGES}.
+     */
     public boolean writesRows() {
         return statements.stream().anyMatch(words -> SqlScanner.CHANGING.contains(words.getFirst()));
     }
@@ -85,10 +89,11 @@ public record SqlText(
 
     /**
      * Returns whether the text may run while the insert of the branch's row is postponed. That row later proves whether
-     * the branch has committed.
+     * the branch has committed. At REPEATABLE READ and above, an immediate insert would take the branch's snapshot
+     * before the application could lock a table.
      *
-     * <p>The text must lock tables or only set parameters, which on PostgreSQL takes no snapshot. It must also be unable
-     * to prevent the insert, as a change of role could, or to undo it.
+     * <p>The text must lock tables or only set parameters, neither of which takes a snapshot on PostgreSQL. It must
+     * also be unable to prevent the insert, as a change of role could, or to undo it.
      */
     public boolean mayPrecedeBranchRow() {
         boolean locks = statements.stream().anyMatch(words -> words.getFirst().equals("LOCK"));
@@ -103,8 +108,8 @@ public record SqlText(
     }
 
     /**
-     * Returns PostgreSQL's reading of the text without its comments, and without quoted text other than plain names.
-     * The body of a {@code DO} block counts as code.
+     * Returns the text without the parts that PostgreSQL treats as comments or quoted text. A plain name in quotes is
+     * kept, and the body of a {@code DO} block counts as code.
      */
     public String postgresCode() {
         boolean doBlock = statements.stream().anyMatch(words -> words.getFirst().equals("DO"));
@@ -127,7 +132,8 @@ public record SqlText(
         SqlScanner scanner = new SqlScanner(SqlSyntax.STANDARD, sql);
         SqlEffect effect = scanner.scan();
         if (effect != CHANGES && sql.contains("\\'")) {
-            // Engines disagree about where such a string ends, so the stronger of both readings counts.
+            // Engines disagree about whether a backslash escapes a quote, and so about where the string ends. The text
+            // is scanned both ways, and the stronger effect counts.
             effect = effect.max(new SqlScanner(SqlSyntax.BACKSLASH_ESCAPES, sql).scan());
         }
         List<List<String>> statements = scanner.statements();

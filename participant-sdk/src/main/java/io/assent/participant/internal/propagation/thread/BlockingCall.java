@@ -14,9 +14,11 @@ import org.springframework.util.ClassUtils;
  * One call of a method that has an annotation of Resilience4j and returns no future.
  *
  * <p>Resilience4j can discard a result that the method has returned, and then retry, throw or fall back. In a saga,
- * that attempt may have run steps of which the application never learns. Each attempt is therefore a {@link SagaTask},
- * which is abandoned if its result is discarded. {@link ResilientMethods} installs {@link #aroundResilience4j} outside
- * Resilience4j's advice, and {@link #aroundAttempt} inside it.
+ * that attempt may have run steps of which the application never learns. Each attempt is therefore a {@link SagaTask}.
+ * If its result is discarded, the task is <i>abandoned</i>, so that the saga treats the results of its calls as lost.
+ *
+ * <p>{@link ResilientMethods} installs {@link #aroundResilience4j} outside Resilience4j's advice, and
+ * {@link #aroundAttempt} inside it.
  */
 final class BlockingCall {
 
@@ -26,6 +28,7 @@ final class BlockingCall {
     /** A run of the method that has returned normally. */
     private record Attempt(SagaTask task, @Nullable Object result) {}
 
+    /** The last attempt that has returned normally, or null if there is none or it has been abandoned. */
     private final AtomicReference<@Nullable Attempt> latest = new AtomicReference<>();
 
     private BlockingCall() {}
@@ -43,14 +46,14 @@ final class BlockingCall {
         }
         Attempt attempt = call.latest.get();
         boolean otherResult = attempt != null && !Objects.equals(attempt.result(), result);
-        // A reactive result always differs, because the advice returns a decorator of it.
+        // Resilience4j wraps a reactive result in a decorator, so such a result differs even if it is not discarded.
         if (otherResult && !SagaMethods.isAsynchronous(invocation.getMethod().getReturnType())) {
             call.abandonLatest();
         }
         return result;
     }
 
-    /** Runs the method and its remaining advice as one attempt, which replaces any earlier one. */
+    /** Runs the method and its remaining advice as one attempt. A retry abandons the previous attempt. */
     static @Nullable Object aroundAttempt(MethodInvocation invocation) throws Throwable {
         SagaContext saga = SagaContext.current();
         if (saga == null

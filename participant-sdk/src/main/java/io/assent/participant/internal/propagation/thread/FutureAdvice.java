@@ -73,7 +73,10 @@ final class FutureAdvice {
                 || WriteWatch.asyncMethod() != null;
     }
 
-    /** As with a local transaction, a method with only {@code @Async} is independent of its caller's transaction. */
+    /**
+     * Begins the call's task, which carries the caller's transaction only if the method has Resilience4j advice. A
+     * method with only {@code @Async} runs independently, as it would with a local transaction.
+     */
     private static Handoff beginTask(MethodInvocation invocation) {
         Method method = invocation.getMethod();
         String name = "the future of " + ClassUtils.getQualifiedMethodName(method);

@@ -10,16 +10,19 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call, in a saga or a transaction, of a method that returns a future and has {@code @Async} or an annotation of
- * Resilience4j. {@link FutureAdvice} creates it, and {@link FallbackPropagation} reports its fallbacks.
+ * One call of a method that returns a future and has {@code @Async} or a Resilience4j annotation, made within a saga or
+ * a transaction. {@link FutureAdvice} creates it, and {@link FallbackPropagation} notifies it of fallbacks.
  *
- * <p>The whole call, including any fallback, is one {@link Handoff}. Each attempt to run the method is a part of it. An
- * attempt is abandoned when a retry or a fallback replaces its result, because the caller then never learns of its
- * work. This class is thread-safe.
+ * <p>The whole call, including any fallback, is one task, whose {@link Handoff} carries the saga and the transaction to
+ * other threads. Each attempt to run the method is a part of that task. When a retry or a fallback replaces the result
+ * of an attempt, the caller never learns of the attempt's work. The attempt is then <i>abandoned</i>, so that the saga
+ * or the transaction does not keep that work unnoticed. This class is thread-safe.
  */
 final class FutureCall {
 
+    /** The task of the whole call. */
     private final Handoff task;
+
     private @Nullable Attempt latest;
 
     /**
@@ -31,7 +34,9 @@ final class FutureCall {
     /** One run of the method, and the future that it has returned. */
     private static final class Attempt {
 
+        /** This attempt's part of the call's task. */
         private final Handoff task;
+
         private volatile @Nullable Object returned;
 
         Attempt(Handoff task) {
@@ -54,24 +59,24 @@ final class FutureCall {
         return task.bind();
     }
 
-    /** Runs the advice of the method, and returns the future for its caller. */
+    /** Proceeds through the method's advice, which leads to {@link #attempt}. Returns the future for the caller. */
     @Nullable
     CompletableFuture<@Nullable Object> start(MethodInvocation invocation) throws Throwable {
-        Object source;
+        Object adviceFuture;
         try {
-            source = invocation.proceed();
+            adviceFuture = invocation.proceed();
         } catch (Throwable failure) {
             task.abandon();
             throw failure;
         }
-        if (source == null) {
+        if (adviceFuture == null) {
             task.complete();
             return null;
         }
-        return futureForCaller(source);
+        return futureForCaller(adviceFuture);
     }
 
-    /** Runs the method itself. */
+    /** Runs the method itself, as a new attempt that replaces any earlier one. */
     @Nullable
     Object attempt(MethodInvocation invocation) throws Throwable {
         Attempt attempt = nextAttempt();
@@ -93,7 +98,10 @@ final class FutureCall {
         return attempt;
     }
 
-    /** Notes that advice with a fallback is about to proceed, for the first time or in a retry. */
+    /**
+     * Notes that the fallback's advice is about to run the primary call, which the fallback replaces if it fails. An
+     * outer retry can repeat this after a fallback, so the result is open again.
+     */
     synchronized void beforePrimary() {
         resultChosen = false;
     }
@@ -111,16 +119,16 @@ final class FutureCall {
     }
 
     /** Returns a future that receives the outcome of the advice's future, and passes a cancellation back to it. */
-    private TaskFuture<@Nullable Object> futureForCaller(Object source) {
+    private TaskFuture<@Nullable Object> futureForCaller(Object adviceFuture) {
         TaskFuture<@Nullable Object> future = new TaskFuture<>(List.of(task));
-        if (source instanceof CompletionStage<?> stage) {
+        if (adviceFuture instanceof CompletionStage<?> stage) {
             var unused = stage.whenComplete((result, failure) -> deliver(future, result, failure));
         } else {
-            Thread.startVirtualThread(() -> await((Future<?>) source, future));
+            Thread.startVirtualThread(() -> await((Future<?>) adviceFuture, future));
         }
         var unused = future.whenCompleteAsync(
                 (result, failure) -> {
-                    if (future.isCancelled() && source instanceof Future<?> running) {
+                    if (future.isCancelled() && adviceFuture instanceof Future<?> running) {
                         running.cancel(true);
                     }
                 },
@@ -129,9 +137,9 @@ final class FutureCall {
     }
 
     /** Blocks until a plain {@link Future} is done, because it offers no callback. */
-    private void await(Future<?> source, TaskFuture<@Nullable Object> future) {
+    private void await(Future<?> adviceFuture, TaskFuture<@Nullable Object> future) {
         try {
-            deliver(future, source.get(), null);
+            deliver(future, adviceFuture.get(), null);
         } catch (ExecutionException e) {
             deliver(future, null, e.getCause() == null ? e : e.getCause());
         } catch (InterruptedException | RuntimeException e) {

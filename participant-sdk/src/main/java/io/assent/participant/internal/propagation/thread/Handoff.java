@@ -9,9 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The saga and the transaction of one task that a library runs for the application, possibly on another thread, as a
- * circuit breaker does. The thread that starts the task begins the handoff, and the thread that runs it
- * {@linkplain #bind binds} it.
+ * Passes the caller's saga and transaction to one task that a library, such as a circuit breaker, runs for the
+ * application, possibly on another thread. The thread that starts the task {@linkplain #begin begins} the handoff, and
+ * the thread that runs the task {@linkplain #bind binds} the handoff.
  *
  * <p>The library can report a failure although the task's calls succeed, as after a timeout. The handoff is then
  * {@linkplain #abandon abandoned}, so that the saga or the transaction does not keep work whose result the application
@@ -25,9 +25,10 @@ record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction
     static final Handoff NONE = new Handoff(null, null);
 
     /**
-     * Begins a task in the thread's saga and transaction. The saga expects it to be completed.
+     * Begins a task in the thread's saga and transaction. The saga treats the results of the task's calls as unseen by
+     * the application until {@link #complete} is called.
      *
-     * @param name its name in messages, such as "the circuit breaker hotel"
+     * @param name the task's name in messages, such as "the circuit breaker hotel"
      */
     static Handoff begin(String name) {
         return new Handoff(beginSagaTask(name), CarriedTransaction.capture(name));
@@ -43,7 +44,7 @@ record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction
         return saga == null ? null : SagaTask.begin(saga, name);
     }
 
-    /** Like {@link #begin}, for a task that may never run, such as a fallback. It need not be completed. */
+    /** Like {@link #begin}, for a task that may never run, such as a fallback. It needs no {@link #complete}. */
     static Handoff beginOptional(String name) {
         SagaContext saga = SagaContext.current();
         return new Handoff(saga == null ? null : SagaTask.beginOptional(saga, name), CarriedTransaction.capture(name));
@@ -59,7 +60,7 @@ record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction
                 saga == null ? null : saga.beginPart(), transaction == null ? null : transaction.beginPart());
     }
 
-    /** Gives the current thread this task, in place of any other, until the returned scope is closed. */
+    /** Makes the current thread's calls belong to this task instead of any other, until the scope is closed. */
     SagaContext.Scope bind() {
         SagaContext.Scope inSaga = SagaBinding.bind(saga == null ? null : saga.context());
         TransactionContext.Scope inTransaction = CarriedTransaction.bind(transaction);
@@ -83,7 +84,7 @@ record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction
         }
     }
 
-    /** Notes that the result is available to the application, which can still abandon it. */
+    /** Notes that the result is available. If the application then discards it, the task can still be abandoned. */
     void complete() {
         if (saga != null) {
             saga.complete();

@@ -24,17 +24,19 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Adds the SDK's advisors to the proxies of beans that use Resilience4j's annotations or {@link Async}. Their advice
- * can move a method to another thread, where its calls would lose the caller's saga and transaction. It can also
- * replace the method's result, so that the caller never learns of its work.
+ * Adds the SDK's advisors to the proxies of beans that use Resilience4j's annotations or {@link Async}. The advice for
+ * those annotations can move a method to another thread, where the method's calls would lose the caller's saga and
+ * transaction. That advice can also replace the method's result, so that the caller never learns what the method has
+ * done.
  *
  * <ul>
- *   <li>A method that returns a future receives {@link FutureAdvice} before, between and after all other advisors.
+ *   <li>An annotated method that returns a future receives {@link FutureAdvice} before the first existing advisor,
+ *       between each two, and after the last, because any of them may change the thread.
  *   <li>Any other method with an annotation of Resilience4j is observed as a {@link BlockingCall}.
  *   <li>An {@code @Async} method also causes a warning if it starts before the request's changes have committed.
  * </ul>
  *
- * <p>These positions depend on the other advisors, so this class edits the finished proxy.
+ * <p>The positions of the SDK's advisors depend on the existing ones, so this class edits the finished proxy.
  */
 public final class ResilientMethods implements SmartInstantiationAwareBeanPostProcessor {
 
@@ -87,7 +89,10 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
         return bean;
     }
 
-    /** A proxy that already has the advisors has been processed as an early reference. */
+    /**
+     * Returns whether the proxy can be edited and still lacks the SDK's advisors. It has them if it was already
+     * processed as an early reference.
+     */
     private static boolean canAddAdvisors(Advised proxy) {
         return !proxy.isFrozen() && proxy.getTargetSource().isStatic() && proxy.indexOf(FIRST) < 0;
     }
@@ -100,8 +105,8 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     }
 
     /**
-     * Surrounds only Resilience4j's advisors, so that the advice of a saga or a step, further inside, is part of an
-     * attempt.
+     * Adds one advisor before those of Resilience4j and one directly after them. The second treats everything further
+     * inside, including the advice of a saga or a step, as one attempt whose result Resilience4j may discard.
      */
     private static void surroundResilience4j(Advised proxy) {
         Advisor[] advisors = proxy.getAdvisors();
@@ -114,14 +119,20 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
         }
     }
 
-    /** The first check keeps the classes of AspectJ from loading in an application without aspects. */
+    /**
+     * Returns whether the advisor is one of Resilience4j's aspects. The first {@code instanceof} keeps the classes of
+     * AspectJ from loading in an application without aspects.
+     */
     private static boolean isOfResilience4j(Advisor advisor) {
         return advisor instanceof InstantiationModelAwarePointcutAdvisor
                 && advisor.getAdvice() instanceof AbstractAspectJAdvice advice
                 && advice.getAspectJAdviceMethod().getDeclaringClass().getName().startsWith(MethodTraits.RESILIENCE4J);
     }
 
-    /** Notices an {@code @Async} method which a request starts between or after its branch methods. */
+    /**
+     * Warns if an incoming request starts an {@code @Async} method between or after its {@code @Branch} methods, and
+     * its branch has changes. The asynchronous method cannot see those changes, because they are not yet committed.
+     */
     private @Nullable Object warnIfAfterBranch(MethodInvocation invocation) throws Throwable {
         TransactionContext context = TransactionContext.current();
         if (context != null

@@ -14,15 +14,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future that the application receives from a {@link FutureCall}, and each future that it derives from that one. It
- * has two purposes:
+ * The future that a {@link FutureCall} returns to the application. Futures that are derived from it are of this class
+ * too. The class has two purposes:
  *
  * <ul>
  *   <li>It notices that the application stops waiting, and then {@linkplain Handoff#abandon abandons} the work whose
  *       result is no longer awaited. That happens when {@code get} times out, and when someone else cancels or
  *       completes the future, as {@code orTimeout} and {@code completeOnTimeout} do.
  *   <li>It runs a stage such as {@code thenApply} in the saga and the transaction of the code that has added the stage.
- *       Such a stage runs on whichever thread completes the future, and a shared future may belong to another saga.
+ *       The stage cannot take them from its thread: it runs on whichever thread completes the future, and a shared
+ *       future may belong to another saga.
  * </ul>
  */
 final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> {
@@ -83,18 +84,20 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     }
 
     /**
-     * Captures the saga and the transaction of the code that adds a stage. They are bound only around the application's
-     * function, because the thread goes on to run the stages of others.
+     * Captures the saga and the transaction of the code that adds a stage. They are bound only while the stage's
+     * function runs, because the same thread then runs stages that other callers have added.
      */
     private static Handoff beginStage() {
         return Handoff.beginOptional("a stage of a future");
     }
 
     /**
-     * Adds the stage's own work and that of its source to the tasks of a new stage's future, so that giving up on that
-     * future abandons them too. It has already inherited the tasks of this future from {@link #newIncompleteFuture}.
+     * Adds a stage's own work and the tasks of {@code source} to the tasks of {@code result}, so that they are
+     * abandoned too if the application stops waiting for {@code result}.
      *
-     * @param source the other future if the stage waits for two, and otherwise this one
+     * @param result the new stage's future. It has inherited the tasks of the future to which the stage was added,
+     *     through {@link #newIncompleteFuture}.
+     * @param source the second future if the stage waits for two, and otherwise the future to which it was added
      * @return {@code result}
      */
     private static <U> CompletableFuture<U> dependingOn(

@@ -15,11 +15,12 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Keeps the application's login from blocking a callback that has a coordinator's credentials.
+ * Keeps the application's login from blocking a saga callback, such as a request to compensate a step, if the callback
+ * has a coordinator's credentials.
  *
- * <p>The application's filters still run, because a compensation may need what they bind to the thread. If one of them
- * rejects the request permanently, as a login filter does, the callback runs without them. A rejection that may be
- * temporary goes to the coordinator, which retries.
+ * <p>The application's filters still run, because a compensation may need what they bind to the thread. If a filter
+ * rejects the request permanently, as a login filter does, this class calls the endpoint directly, without the filters.
+ * If the rejection may be temporary, this class responds with status 503, and the coordinator retries.
  */
 public final class CallbackFilter extends OncePerRequestFilter {
 
@@ -45,7 +46,8 @@ public final class CallbackFilter extends OncePerRequestFilter {
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         if (!endpoint.hasCredentials(request)) {
-            // If a filter neither passes the request on nor sets a status, the default of 200 would report a success.
+            // This request must pass the application's filters. The status is preset because a filter may end the
+            // request without setting one, and the default of 200 would report a success.
             response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
             chain.doFilter(request, response);
             return;

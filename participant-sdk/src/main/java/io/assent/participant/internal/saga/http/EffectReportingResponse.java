@@ -23,6 +23,8 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     private final HttpServletRequest request;
     private final SagaContext saga;
+
+    /** The tag by which the caller has named the saga, or null if it has sent no valid one. The header repeats it. */
     private final @Nullable SagaTag tag;
 
     EffectReportingResponse(
@@ -39,10 +41,12 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     @Override
     protected boolean beforeSending(int status) {
+        // A request with a safe method such as GET is not expected to run a step, so its exception does not count.
         boolean handlerFailed =
                 RejectedWork.handlerFailure(request) != null && !SafeMethods.contains(request.getMethod());
         boolean statusHidesFailure = handlerFailed && status < SC_BAD_REQUEST;
         if (statusHidesFailure && RejectedWork.escaped(request).isPresent()) {
+            // The SDK has rejected some of the work, and an exception handler has turned that into a successful status.
             SagaWork.of(saga).onHiddenRejection();
         }
         String effects = SagaWork.of(saga).report(status >= SC_BAD_REQUEST, handlerFailed);
@@ -51,10 +55,14 @@ final class EffectReportingResponse extends InterceptedResponse {
             // A cache would replay these effects to a request that has run no step.
             setHeader(HttpHeaders.CACHE_CONTROL, "no-store");
         }
-        return true;
+        return true; // The application may always write the response.
     }
 
-    /** Sets the header at the end of the request, unless it has been sent. */
+    /**
+     * Sets the header at the end of the request, which has no effect if the response has been sent. If the status is
+     * not an error, this also logs the first remaining <i>doubt</i>, which is a call whose effect may differ from its
+     * result.
+     */
     void complete(int status) {
         beforeSending(status);
         if (status < SC_BAD_REQUEST) {

@@ -29,11 +29,13 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 
 /**
- * Receives the callbacks of coordinators below {@link io.assent.protocol.wire.ParticipantPaths#SAGAS}, at
- * {@code participant/step/id/relation}. It is a separate servlet, so
- * that the application's converters, interceptors and advice cannot interfere with it.
+ * Receives the saga callbacks of coordinators. A callback's path is
+ * {@link io.assent.protocol.wire.ParticipantPaths#SAGAS}, followed by {@code /participantId/stepName/rowId/relation}.
+ * This class is a separate servlet, so that the application's converters, interceptors and advice cannot interfere with
+ * it.
  *
- * <p>A coordinator retries after every status except 200 and 409, and shows the body to operators.
+ * <p>The status 200 reports success, and 409 a permanent failure. After this endpoint's other statuses, the coordinator
+ * retries. It shows the body of the response to operators.
  */
 public final class SagaEndpoint extends HttpServlet {
 
@@ -46,7 +48,10 @@ public final class SagaEndpoint extends HttpServlet {
     private final transient Map<String, Participant> participants;
     private final transient Semaphore permits = new Semaphore(MAX_REQUESTS);
 
-    /** The steps whose callback holds a permit. A retry would only wait for that callback, with a connection. */
+    /**
+     * The steps whose callback is running. A retry for such a step is rejected, because it would occupy a database
+     * connection only to wait for that callback.
+     */
     private final transient Set<String> running = ConcurrentHashMap.newKeySet();
 
     /** One database of the service, and the authentication of its callbacks. */
@@ -57,8 +62,8 @@ public final class SagaEndpoint extends HttpServlet {
     /**
      * The path of a callback.
      *
-     * @param relation {@code compensate} if the saga is cancelled, {@code complete} if it closes, or {@code forget} once
-     *     it can no longer be cancelled
+     * @param relation {@code compensate} if the saga is cancelled, {@code complete} if it closes, or {@code forget}
+     *     once it can no longer be cancelled
      */
     private record CallbackPath(String participantId, String stepName, String rowId, String relation) {
 
@@ -89,7 +94,7 @@ public final class SagaEndpoint extends HttpServlet {
         if (answer.status() == HttpStatus.UNAUTHORIZED) {
             response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
         }
-        // The coordinator does not trust the status, which can also come from a filter.
+        // A filter could also respond with 200, so the coordinator needs this header as the confirmation of success.
         response.setHeader(LraHeaders.CALLBACK, answer.status() == HttpStatus.OK ? "done" : "failed");
         byte[] body = answer.text().getBytes(StandardCharsets.UTF_8);
         response.setStatus(answer.status().value());
@@ -109,7 +114,8 @@ public final class SagaEndpoint extends HttpServlet {
         CallbackPath path = CallbackPath.of(request);
         Participant participant = path == null ? null : participants.get(path.participantId());
         if (path == null || participant == null) {
-            // Another service may have taken over the address, and must not report the step as compensated.
+            // This service may have taken over the address of the step's service. A success would falsely report the
+            // step as compensated.
             return new Answer(
                     HttpStatus.NOT_FOUND, "This service does not have the participant or callback in the URL.");
         }
@@ -139,12 +145,18 @@ public final class SagaEndpoint extends HttpServlet {
         }
     }
 
-    /** A nested saga that has closed is compensated if its parent is cancelled, so its records stay until forget. */
+    /**
+     * Returns whether the saga has a parent. A nested saga that has closed is still compensated if its parent is
+     * cancelled, so the records of its steps must stay until the {@code forget} callback.
+     */
     private static boolean isNested(HttpServletRequest request, String sagaUrl) {
         return request.getHeader(PARENT_HEADER) != null || sagaUrl.contains("ParentLRA=");
     }
 
-    /** Runs a callback outside any saga, unless too many are running or one for the same step is. */
+    /**
+     * Runs a callback outside any saga. Responds with 503 instead if too many callbacks are running, or if one is
+     * already running for the same step.
+     */
     private Answer runIfAdmitted(CallbackPath path, Runnable callback) {
         if (!permits.tryAcquire()) {
             return new Answer(HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent callbacks. Retry later.");

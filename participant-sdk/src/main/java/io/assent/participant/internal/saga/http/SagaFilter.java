@@ -20,7 +20,10 @@ import java.util.Collections;
 import java.util.Objects;
 import org.springframework.web.context.request.async.WebAsyncUtils;
 
-/** Binds the saga of an incoming request to the thread that handles it, and reports the request's effects. */
+/**
+ * Binds the saga of an incoming request to the thread that handles it. An {@link EffectReportingResponse} tells the
+ * caller which steps the request has run.
+ */
 public record SagaFilter(SagaHeaderOwnership ownership) implements Filter {
 
     @Override
@@ -31,8 +34,9 @@ public record SagaFilter(SagaHeaderOwnership ownership) implements Filter {
             chain.doFilter(request, response);
             return;
         }
-        if (request.getAttribute(EffectReportingResponse.ATTRIBUTE) instanceof EffectReportingResponse resumed) {
-            serve(resumed, request, response, chain);
+        if (request.getAttribute(EffectReportingResponse.ATTRIBUTE) instanceof EffectReportingResponse existing) {
+            // This is a later dispatch of a request that this filter has already seen.
+            serve(existing, request, response, chain);
             return;
         }
         SagaContext saga;
@@ -42,6 +46,7 @@ public record SagaFilter(SagaHeaderOwnership ownership) implements Filter {
                     Collections.list(http.getHeaders(SagaContext.HEADER)).getLast());
         } catch (IllegalArgumentException e) {
             if (!ownership.usesSagas()) {
+                // An application without sagas may use the header with another coordinator.
                 chain.doFilter(request, response);
                 return;
             }
@@ -49,7 +54,7 @@ public record SagaFilter(SagaHeaderOwnership ownership) implements Filter {
             new ProblemResponse(ProblemType.INVALID_REQUEST, detail, null).write(http, (HttpServletResponse) response);
             return;
         }
-        // A caller without the SDK sends no ID, so its requests to one path look like retries.
+        // A caller without the SDK sends no call ID, so its requests with the same method and path look like retries.
         SagaWork.beginRequest(
                 saga,
                 Objects.requireNonNullElse(
@@ -67,7 +72,7 @@ public record SagaFilter(SagaHeaderOwnership ownership) implements Filter {
     private static void serve(
             EffectReportingResponse reporting, ServletRequest request, ServletResponse response, FilterChain chain)
             throws IOException, ServletException {
-        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
+        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR; // Reported if the chain throws.
         SagaContext.Scope bound = reporting.saga().bind();
         try (bound) {
             chain.doFilter(request, response);

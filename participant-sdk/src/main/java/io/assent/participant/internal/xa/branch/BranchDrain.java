@@ -35,7 +35,7 @@ public final class BranchDrain extends PhasedLifecycle {
      */
     private static final int FIRST_PHASE = DEFAULT_PHASE - 512;
 
-    /** The phase after which no branch works any more. */
+    /** The phase of the second step, after which no branch does any more work. */
     public static final int LAST_PHASE = DEFAULT_PHASE - 1536;
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
@@ -62,8 +62,9 @@ public final class BranchDrain extends PhasedLifecycle {
     }
 
     /**
-     * Lets a call open a branch, and makes the shutdown wait for it until {@link #release}. The caller then asks {@link
-     * #hasBegun}, and decides whether to serve the call.
+     * Lets a received call open a branch even during the first step, which waits for the call until {@link #release}.
+     * Register the call before checking {@link #hasBegun}, so that a shutdown which begins after that check cannot miss
+     * the call.
      */
     public void register(TransactionContext call) {
         accepted.add(call);
@@ -74,7 +75,7 @@ public final class BranchDrain extends PhasedLifecycle {
         accepted.remove(call);
     }
 
-    /** Returns whether the shutdown has begun, so that the web server may stop before a new branch is decided. */
+    /** Returns whether the shutdown has begun. The web server may then stop before a new branch is decided. */
     public boolean hasBegun() {
         return firstStepBegun;
     }
@@ -100,7 +101,8 @@ public final class BranchDrain extends PhasedLifecycle {
         firstStepBegun = true;
         Set<LiveBranch> existing = Set.copyOf(branches.all());
         Predicate<LiveBranch> ofReceivedCall = branch -> !branch.isOwn();
-        // The branches of transactions that this service initiates from now on are left to the second step.
+        // A branch is "own" if this service has initiated its transaction. This step also waits for the own branches
+        // that exist now, but leaves later ones, and the rollback of all own branches, to the second step.
         await(() -> accepted.isEmpty() && noneIsBusy(ofReceivedCall.or(existing::contains)));
         abandon(ofReceivedCall);
         super.stop();

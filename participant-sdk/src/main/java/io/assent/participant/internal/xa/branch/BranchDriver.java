@@ -15,8 +15,8 @@ import org.springframework.transaction.annotation.Isolation;
 
 /**
  * Runs the state machine of one {@link LiveBranch}. The pure {@link ParticipantBranch} makes the protocol's decisions,
- * and returns them as actions. This class holds its state, and executes those actions, most of them on the resource,
- * which is the database.
+ * and returns them as actions. This class holds the current state and executes those actions. Most of them run on the
+ * resource, which is the database.
  *
  * <p>Any thread may call {@link #state()} and {@link #canCommit}. The other methods need the branch's lock.
  */
@@ -33,7 +33,7 @@ final class BranchDriver {
 
         boolean isReadByOtherThread();
 
-        /** Acquires the lock and processes a later event. */
+        /** Acquires the branch's lock and processes an event that arrives asynchronously, such as a peer's reply. */
         void dispatch(BranchEvent event);
     }
 
@@ -70,7 +70,7 @@ final class BranchDriver {
         return state;
     }
 
-    /** The state machine records an explanation as soon as the branch must roll back. */
+    /** Returns false once the branch must roll back, which the state machine marks by recording an explanation. */
     boolean canCommit() {
         return state.explanation() == null;
     }
@@ -82,7 +82,7 @@ final class BranchDriver {
     /**
      * Processes an event to completion.
      *
-     * @return the state machine's response to the source of the event, or null if there is none
+     * @return the state machine's response, which is a reply, a vote or a rejection of work; or null if there is none
      */
     @Nullable
     BranchAction process(BranchEvent event) {
@@ -123,7 +123,8 @@ final class BranchDriver {
 
     /** Takes one step of the state machine, and returns the actions to execute. */
     private List<BranchAction> advanceState(BranchEvent event) {
-        // A READ_ONLY vote leaves no trace in the resource, so a repeated PREPARE is answered from memory.
+        // A READ_ONLY vote leaves no trace in the resource, so readOnlyVotes answers a repeated PREPARE from memory.
+        // It passes all other events to the state machine.
         BranchStep step = collaborators.readOnlyVotes().on(state, event, ParticipantBranch::on);
         BranchLog.record(state, event, step);
         state = step.next();
@@ -135,7 +136,8 @@ final class BranchDriver {
 
     private BranchEvent execute(BranchAction.Reporting action) {
         if (!canCommit() && owner.isReadByOtherThread()) {
-            operations.resource().preventReuse(); // That thread may still fetch the rows of an open result.
+            // A rollback releases the connection, from which that thread may still fetch the rows of an open result.
+            operations.resource().preventReuse();
         }
         Supplier<BranchEvent> operation = () -> operations.execute(action, isolation, timers.deadline());
         // An interrupt may prevent new work, but must not break off a prepare, commit or rollback.

@@ -11,14 +11,17 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock of one {@link LiveBranch}, which is held for one event or one query.
+ * The lock of one {@link LiveBranch}. A thread holds it only for one step, such as an event of the branch or a query.
  *
- * <p>A unit of work or a {@link BranchRead} lasts longer, and must not keep a coordinator's message waiting. It
- * therefore does not hold the lock, and others wait for its end in {@link #awaitTurn}. All methods except {@link #lock}
- * need the lock.
+ * <p>A unit of work or a <i>read</i>, which is a {@link BranchRead} with its series of queries, lasts longer and must
+ * not keep a coordinator's message waiting. Neither therefore holds the lock from start to end. The next unit or read
+ * waits in {@link #awaitTurn} instead.
  *
- * <p>Each single call of a read holds the lock, so a stuck one would keep the deadline from ending the branch. A
- * thread that waits for the lock therefore cancels that call once the deadline has passed.
+ * <p>A read does hold the lock during each {@link BranchRead#run}, such as the execution of a statement, so a stuck
+ * call would prevent the branch from ending at its deadline. A thread that waits for the lock therefore cancels that
+ * call once the deadline has passed.
+ *
+ * <p>The caller of every method except {@link #lock} must hold the lock.
  */
 final class BranchLock {
 
@@ -34,7 +37,7 @@ final class BranchLock {
 
     private int reads;
 
-    /** Cancels the call that a read is making, or is null if there is none. */
+    /** Cancels the JDBC call that a read is making. It is null while no such call is running. */
     private volatile @Nullable Runnable cancelReadCall;
 
     BranchLock(TransactionId transaction, BranchTimers timers) {
@@ -96,7 +99,7 @@ final class BranchLock {
     }
 
     /**
-     * Releases the lock for as long as the branch is busy.
+     * Waits until the branch is no longer busy. The lock is released during the wait, and is held again afterwards.
      *
      * @throws BranchRefusedException if the deadline expires first, or the thread is interrupted
      */

@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Logs the steps in the life of each branch at DEBUG, so that a user can follow a transaction by its ID.
  *
- * <p>A line contains only IDs and the SDK's own words. Events and states are never printed, because they contain a
- * coordinator's proofs and the application's exception messages, which may quote arguments or contain line breaks.
+ * <p>A line contains only IDs and the SDK's own words. Events and states are never printed. They contain the proofs
+ * with which a coordinator authorizes a vote, and the application's exception messages, which may quote arguments or
+ * contain line breaks.
  */
 final class BranchLog {
 
@@ -40,7 +41,8 @@ final class BranchLog {
             case BranchEvent.WorkBegan began when before.work() == null -> log(before, "Branch started", "");
             case BranchEvent.UnitEnded ended ->
                 log(before, "Branch ended a unit of work", " succeeded=" + ended.succeeded());
-            // The rollback of a prepared branch is certain only once its state has changed.
+            // For a prepared branch, this event does not prove the rollback. logNewState logs it once the state
+            // changes.
             case BranchEvent.RollbackEnded ended
             when !before.isInDoubt() ->
                 log(
@@ -52,7 +54,8 @@ final class BranchLog {
     }
 
     private static void logNewState(ParticipantBranch before, ParticipantBranch now) {
-        // If the branch was not held, a late duplicate of a message has only read an earlier outcome from the database.
+        // Whether this instance had the branch open or prepared. If not, a prepared or committed state was only read
+        // from the database, as for a late duplicate of a message.
         boolean wasHeld = before.work() != null || before.isInDoubt();
         if (now.isInDoubt() && !before.isInDoubt()) {
             log(now, wasHeld ? "Branch prepared" : "Branch recovered from the database as prepared", "");
@@ -65,7 +68,7 @@ final class BranchLog {
 
     private static void logResponse(ParticipantBranch branch, BranchAction action) {
         switch (action) {
-            case BranchAction.ReportVote early -> log(branch, "Branch voted", " vote=" + early.vote());
+            case BranchAction.ReportVote report -> log(branch, "Branch voted", " vote=" + report.vote());
             case BranchAction.Reply(Reply.Voted reply) -> log(branch, "Branch voted", " vote=" + reply.vote());
             case BranchAction.RefuseWork rejection ->
                 log(branch, "Branch rejected work", " reason=" + rejection.reason());
@@ -73,7 +76,10 @@ final class BranchLog {
         }
     }
 
-    /** Returns the field with the reason for a rollback, without any text of the application or the database. */
+    /**
+     * Returns the {@code reason=} part of a rollback's log line, or the empty string if the reason is unknown. Any text
+     * of the application or the database is cut off.
+     */
     private static String reason(ParticipantBranch branch) {
         String explanation = branch.explanation();
         if (explanation == null) {

@@ -9,15 +9,19 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A series of queries on a branch's connection outside a unit of work, which see the branch's changes. An open read
- * keeps other requests out of the branch. It does not count as a call, and a coordinator's message waits only for the
- * statement that is running.
+ * A series of queries that run on a branch's connection outside a unit of work, and so see the branch's changes. An
+ * open read keeps other requests out of the branch. It does not add to the branch's count of calls (rule L8). A
+ * coordinator's message waits only for the statement that is running, so the branch can be prepared or can end while
+ * the read is open.
  */
 public final class BranchRead implements AutoCloseable {
 
     private final LiveBranch branch;
     private final Connection connection;
+
+    /** The token of the branch when the read began. It identifies the work that this read may see. */
     private final @Nullable String token;
+
     private final Deque<Runnable> onClose = new ArrayDeque<>();
     private boolean closed;
 
@@ -32,22 +36,28 @@ public final class BranchRead implements AutoCloseable {
         return connection;
     }
 
-    /** Returns whether the branch still holds the connection. */
+    /** Returns whether the connection can still be used, because the branch is neither prepared nor ended. */
     public boolean isOpen() {
         return branch.isWorking(token);
     }
 
     /**
-     * Makes a call while nothing else uses the branch.
+     * Makes a JDBC call while nothing else uses the branch.
      *
-     * @param cancel runs on another thread, possibly several times, if the call outlasts the branch's deadline
+     * @param cancel cancels the call if it outlasts the branch's deadline. It runs on another thread, possibly several
+     *     times
      * @throws BranchRefusedException if the branch has been prepared or has ended
      */
     public @Nullable Object run(ThrowingCall call, Runnable cancel) throws Throwable {
         return branch.read(token, call, cancel);
     }
 
-    /** Makes a change while nothing else uses the branch. Returns false if it fails or the branch has ended. */
+    /**
+     * Runs a change, such as a rollback to a savepoint, while nothing else uses the branch.
+     *
+     * @param change returns whether it has succeeded
+     * @return false if the change has failed, or has not run because the read is no longer {@linkplain #isOpen open}
+     */
     public boolean tryChange(BooleanSupplier change) {
         return branch.withLock(() -> isOpen() && change.getAsBoolean());
     }

@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
  * size is bounded by the resource's capacity, the number of prepared branches in the resource, and the messages in
  * progress.
  *
- * <p>A branch that holds nothing is <i>dropped</i> from the registry, possibly just after another thread has found it.
- * {@link #begin} and {@link #receive} then look it up again, which creates a new one. This class is thread-safe.
+ * <p>A branch is <i>dropped</i> from the registry once it has no work, is not in doubt, and has no operation or reply
+ * pending. That can happen just after another thread has found it. {@link #begin} and {@link #receive} then repeat the
+ * lookup, which creates a new branch. This class is thread-safe.
  */
 public final class BranchRegistry implements AutoCloseable {
 
@@ -49,8 +50,9 @@ public final class BranchRegistry implements AutoCloseable {
     private volatile @Nullable Runnable clearCaches;
 
     /**
-     * Whether an adopted branch may have committed. Recovery starts before Hibernate does, so {@link #clearCaches} may
-     * be set only afterwards, and a cache that outlives the process would then keep obsolete values.
+     * Whether an <i>adopted</i> branch, whose work another process did, may have committed. Recovery starts before
+     * Hibernate does, so it can commit such a branch before {@link #clearCaches} is set. Without this flag, a cache
+     * that outlives the process would then keep obsolete values.
      */
     private volatile boolean hasAdoptedCommit;
 
@@ -85,7 +87,10 @@ public final class BranchRegistry implements AutoCloseable {
         observations = registry;
     }
 
-    /** Makes the callbacks of a branch wait at the gate, so that they see its changes to files and caches. */
+    /**
+     * Makes a branch's callbacks {@linkplain CommitGate#await wait} for the work that follows its commit, so that they
+     * see the branch's changes to files and caches.
+     */
     public void delayCallbacksBy(CommitGate gate) {
         callbacks.delayBy(gate);
     }
@@ -122,7 +127,10 @@ public final class BranchRegistry implements AutoCloseable {
         return resource.participant();
     }
 
-    /** Returns whether a branch's token names another database. Earlier releases and other clients name none. */
+    /**
+     * Returns whether a {@linkplain BranchTokens branch token} contains the ID of another database. The tokens of
+     * earlier releases and other clients contain no database ID, so the result for them is false.
+     */
     public boolean isOfOtherDatabase(String token) {
         return BranchTokens.namesOtherDatabase(token, ledger.databaseId());
     }
@@ -201,7 +209,7 @@ public final class BranchRegistry implements AutoCloseable {
 
     /**
      * Rolls back the branch, prepared or not, as a coordinator's ABORT would. The caller must know that the transaction
-     * aborts. This method does not wait for a running unit of work, which defers the rollback.
+     * aborts. If a unit of work is running, this method returns without waiting, and the rollback is deferred.
      */
     public void abort(TransactionId transaction) {
         Optional<Reply> reply = receive(new Message.Abort(transaction, participant(), transaction.birthTerm()))

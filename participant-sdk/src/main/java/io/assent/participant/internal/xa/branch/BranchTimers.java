@@ -10,8 +10,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadlines of one branch, and the schedule of its outcome lookups. They start no thread: {@link BranchRecovery}
- * polls them. Changes to the deadlines need the branch's lock. Any thread may read them and use the schedule.
+ * The deadlines of one branch, and the schedule on which it looks up its outcome while it is in doubt. This class
+ * starts no thread, because {@link BranchRecovery} polls it.
+ *
+ * <p>Changing a deadline needs the branch's lock. Any thread may read the deadlines and use the schedule.
  */
 final class BranchTimers {
 
@@ -21,14 +23,17 @@ final class BranchTimers {
     private final Duration initialDelay;
     private final Duration maxDelay;
 
-    // The monitor guards the schedule of the lookups.
+    // The next three fields are the schedule of the lookups, and are guarded by this object's monitor.
     private long inDoubtSince;
     private Duration delay;
 
     /** Null until the branch is in doubt. */
     private @Nullable Deadline nextLookup;
 
-    /** The transaction's deadline according to the latest call. Without a call, the longest timeout is assumed. */
+    /**
+     * The transaction's deadline, as given by the latest request for work in the branch. Until there is such a request,
+     * the longest timeout is assumed.
+     */
     private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
 
     /**
@@ -71,7 +76,8 @@ final class BranchTimers {
     }
 
     /**
-     * The deadline rolls back unprepared work. Under three-phase commit, it also lets a prepared branch ask its peers.
+     * Returns whether the deadline matters to the branch. The deadline rolls back unprepared work. Under three-phase
+     * commit, it also lets a prepared branch ask its peers for the outcome.
      */
     private static boolean isAffectedByDeadline(ParticipantBranch branch) {
         return branch.work() != null && (branch.transaction().protocol().preCommits() || !branch.isInDoubt());

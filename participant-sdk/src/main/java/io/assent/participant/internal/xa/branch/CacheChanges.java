@@ -10,9 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The parts of an object mapper's second-level cache whose rows a unit of work or a branch has changed, and the
- * invalidations that must follow its commit or rollback. Like the mapper's own list for a local transaction, its size
- * is proportional to the number of writes, and it is cleared at the end.
+ * Collects the changes that a unit of work or a branch makes to data in the second-level cache of an object-relational
+ * mapper, such as Hibernate. An instance holds the parts of the cache whose rows have changed, and the invalidations
+ * that must follow the commit or rollback. Like the mapper's own list for a local transaction, it grows with the number
+ * of writes, and is cleared by {@link #complete}.
  *
  * <p>Any thread may call {@link #contains}. The other methods need the unit's thread or the branch's lock.
  */
@@ -43,7 +44,10 @@ public final class CacheChanges {
         invalidations.addAll(other.invalidations);
     }
 
-    /** Runs the invalidations in order, and forgets them. A failure is only logged, as it cannot change the outcome. */
+    /**
+     * Runs all invalidations in order, and forgets them. Failures cannot change the outcome, so the last one is logged
+     * and none is thrown.
+     */
     public void complete(@Nullable TransactionId transaction) {
         RuntimeException failure = null;
         for (Runnable invalidation : invalidations) {

@@ -11,7 +11,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
  * Keeps the callbacks and the cache invalidations of a branch's ended units of work until the branch's outcome is
- * known. Both are lost if the process dies first.
+ * known. They are lost if the process dies first.
  *
  * <p>It also counts the units whose work is in the branch. A unit can be <i>undone</i> by a rollback to its savepoint,
  * for a retry or an optional call. That discards all later work too, so only the latest unit may be undone.
@@ -40,12 +40,12 @@ public final class EndedUnits {
         this.clearCaches = clearCaches;
     }
 
-    /** Returns whether any unit has ended here, so that this instance knows the branch's changes. */
+    /** Returns whether any unit has ended in this process, which therefore knows the branch's changes. */
     boolean hasEndedUnit() {
         return hasEndedUnit;
     }
 
-    /** Returns the number of units that have not been undone. */
+    /** Returns the number of ended units that have not been undone. */
     public int kept() {
         return kept.get();
     }
@@ -55,13 +55,21 @@ public final class EndedUnits {
         kept.incrementAndGet();
     }
 
-    /** Stops counting a unit that is to be undone. Returns false unless its position, from 1, is the latest one. */
+    /**
+     * Stops counting a unit that is to be undone, provided that it is the latest kept unit.
+     *
+     * @param position the unit's position among the kept units, starting at 1
+     * @return false if the unit is not the latest one
+     */
     public boolean retractLatest(int position) {
         return kept.compareAndSet(position, position - 1);
     }
 
-    /** Returns whether a unit has changed the rows behind a part of a cache. */
-    public boolean haveChangedCached(Object part) {
+    /**
+     * Returns whether a unit has changed rows that this part of the second-level cache holds. A part is, for example,
+     * an entry or a region.
+     */
+    public boolean haveChangedRowsOf(Object part) {
         return cacheChanges.contains(part);
     }
 

@@ -19,23 +19,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the branch records that no coordinator can ask about any more.
+ * Deletes the branch records that no coordinator can ask about any more. In a database, these are the branch rows, the
+ * tombstones, and the commit decisions that three-phase commit has stored.
  *
  * <p>A <i>horizon</i> is the ID up to which a group of coordinators has finished and forgotten its transactions. This
  * class stores each new horizon, and then deletes the records at or below it. Records are never deleted by age (rule
  * P7).
  *
- * <p>A false horizon would delete commit records and block all new branches, permanently. A horizon in an incoming
- * request is therefore only a prompt to query the configured coordinators, and only their response is stored.
+ * <p>A false horizon would delete the records that prove commits and block all new branches, permanently. A horizon in
+ * an incoming request is therefore only <i>announced</i>: it causes a query to the configured coordinators, and only
+ * the horizons that they confirm are stored.
  */
 public final class HorizonTracker implements AutoCloseable {
 
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The number of horizons of one request that are verified. */
+    /** The maximum number of horizons that are verified for one request. */
     private static final int MAX_ANNOUNCED = 256;
 
-    /** The leading characters of a horizon that encode group, incarnation and term, and most of the sequence. */
+    /** The number of leading characters of a horizon that encode group, incarnation, term and most of the sequence. */
     private static final int BIRTH_TEXT_LENGTH = 28;
 
     private static final Logger LOG = LoggerFactory.getLogger(HorizonTracker.class);
@@ -45,7 +47,10 @@ public final class HorizonTracker implements AutoCloseable {
     private final Ledger ledger;
     private final CoordinatorClient coordinators;
 
-    /** The horizons that await verification. A later request replaces them, since coordinators resend theirs. */
+    /**
+     * The horizons that await verification, or an empty list if no verification is queued. A later request may replace
+     * them, because the coordinators resend their horizons.
+     */
     private final AtomicReference<List<String>> announced = new AtomicReference<>(List.of());
 
     private final Throttle warnings = new Throttle(Duration.ofMinutes(1));
@@ -95,8 +100,8 @@ public final class HorizonTracker implements AutoCloseable {
     }
 
     /**
-     * Returns a valid transaction ID of the horizon's group. The horizon is none, because its protocol bits are all
-     * set.
+     * Returns a well-formed transaction ID of the horizon's group. The horizon itself cannot be parsed as an ID,
+     * because its protocol bits are all set.
      */
     private static String transactionNear(String horizon) {
         return horizon.substring(0, BIRTH_TEXT_LENGTH) + "0".repeat(TransactionId.TEXT_LENGTH - BIRTH_TEXT_LENGTH);

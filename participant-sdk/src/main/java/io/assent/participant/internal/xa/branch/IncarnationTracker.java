@@ -13,14 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the transactions of the participant's own coordinators from those of another cluster.
+ * Distinguishes the transactions of the participant's own coordinators from those of another cluster.
  *
- * <p>Each transaction ID contains the <i>incarnation</i> of the group of coordinators that began it, which is a random
- * identifier. The {@link Ledger} stores those that the configured coordinators have confirmed.
+ * <p>Each group of coordinators has a random identifier, its <i>incarnation</i>, which is part of the ID of every
+ * transaction that the group begins. The {@link Ledger} stores the incarnations that the configured coordinators have
+ * confirmed. A transaction with such an incarnation is <i>known</i>.
  *
- * <p>Recovery completes only the branches of those incarnations, and only those may be prepared ahead of PREPARE.
- * Otherwise the headers of an unknown sender could prepare a branch that no coordinator decides, and that holds its
- * locks forever.
+ * <p>Recovery completes only the branches of known transactions, and only such a branch may be prepared for an early
+ * vote, before a coordinator has sent PREPARE. Otherwise the headers of an unknown sender could prepare a branch that
+ * no coordinator decides, and that holds its locks forever.
  */
 public final class IncarnationTracker {
 
@@ -49,8 +50,9 @@ public final class IncarnationTracker {
     }
 
     /**
-     * Persists the incarnation of a transaction that one of the participant's own coordinators began or vouches for.
-     * This must precede any promise to commit, because recovery would otherwise not find the branch.
+     * Persists the incarnation of a transaction that one of the participant's own coordinators began, or for which it
+     * has sent a message such as PREPARE. This must precede any promise to commit, because recovery would otherwise
+     * never complete the prepared branch.
      *
      * @return whether the incarnation is now known; false if it could not be persisted
      */
@@ -59,8 +61,8 @@ public final class IncarnationTracker {
     }
 
     /**
-     * Returns the transactions that the participant's own coordinators have certainly not begun. There is no certainty
-     * while no coordinator responds, or while the responding one lacks the incarnation of the transaction's group.
+     * Returns the transactions that the participant's own coordinators have certainly not begun. The result is empty if
+     * no coordinator responds. It omits a transaction if the response lists its group without an incarnation.
      */
     List<TransactionId> foreignAmong(List<TransactionId> transactions) {
         return refresh()
@@ -70,7 +72,10 @@ public final class IncarnationTracker {
                 .orElse(List.of());
     }
 
-    /** A transaction is also foreign if the cluster has no group with its number. */
+    /**
+     * Returns whether the ledger does not know the transaction, and its group either has another incarnation or does
+     * not exist in the cluster.
+     */
     private boolean isForeign(TransactionId transaction, List<ClusterView.Group> groups) {
         boolean unknownToCluster = groups.stream()
                 .filter(group -> group.id() == transaction.group())

@@ -34,7 +34,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
  *
  * <ul>
  *   <li>The application calls {@link #beginUnlessDropped} and {@link #end} around each <i>unit of work</i>, which is
- *       a local transaction such as a {@code @Branch} method, and may then request an early {@link #vote}.
+ *       a local transaction such as a {@code @Branch} method, and may then request a {@link #vote} without
+ *       waiting for PREPARE.
  *   <li>The messages of coordinators and peers arrive in {@link #receiveUnlessDropped}.
  *   <li>Recovery and shutdown report deadlines, outcomes and abandoned work to {@link #dispatch}.
  * </ul>
@@ -42,8 +43,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * <p>Units take turns with each other, and with the {@linkplain BranchRead reads} between them. A unit runs without the
  * lock, so messages are accepted meanwhile, and the deadline can end a unit whose thread is stuck (rule P15).
  *
- * <p>The authoritative state is in the resource, which is the database, so the registry <i>drops</i> this object as
- * soon as it holds nothing else. It then accepts no work and no message, because the registry may have its successor.
+ * <p>The authoritative state is in the resource, which is the database. {@link BranchRegistry} therefore <i>drops</i>
+ * this object as soon as the branch has no work, is not in doubt, and has no operation or reply pending. A dropped
+ * object accepts no work and no message, because the registry may already hold a new one for the same transaction.
  */
 public final class LiveBranch {
 
@@ -62,7 +64,10 @@ public final class LiveBranch {
     /** Whether the registry has removed this object. A thread that still has it must look the branch up again. */
     private boolean dropped;
 
-    /** The running unit of work, if any. A unit that is disconnected at the deadline is removed before it ends. */
+    /**
+     * The running unit of work, if any. If the deadline disconnects the unit, this field becomes null before the unit
+     * calls {@link #end}.
+     */
     private @Nullable Unit unit;
 
     /** The pending reply to a message that the state machine can handle only after the unit has ended. */
@@ -84,9 +89,10 @@ public final class LiveBranch {
     /**
      * The parameters of a request to work in a branch.
      *
-     * @param token the token of the branch that the request expects, or null if it knows none
-     * @param newCall whether the unit adds to the count of calls that PREPARE verifies (rule L8), as a request's first
-     *     unit and each unit of an initiator do
+     * @param token the {@linkplain BranchTokens token} of the branch that the request expects, or null if the request
+     *     knows of no branch here
+     * @param newCall whether the unit adds to the count of calls that PREPARE verifies (rule L8). That is true for a
+     *     request's first unit, and for each unit of an initiator
      * @param byInitiator whether the work belongs to the initiator itself, rather than to a call that it has made
      */
     public record WorkRequest(
@@ -125,7 +131,7 @@ public final class LiveBranch {
         return new LookupRequest.Item(transaction.toString(), state().participant());
     }
 
-    /** Returns the branch's live or prepared work, or empty if there is none or it is unknown. */
+    /** Returns the branch's work, whether or not it is prepared, or empty if there is none or it is unknown. */
     public Optional<Work> work() {
         return Optional.ofNullable(state().work());
     }
@@ -228,7 +234,10 @@ public final class LiveBranch {
         }
     }
 
-    /** Returns whether a unit or another thread's read is using the branch. Nobody waits for a dropped branch. */
+    /**
+     * Returns whether a unit or another thread's read is using the branch. A dropped branch is never busy, so that a
+     * waiting thread stops waiting.
+     */
     private boolean isBusy() {
         return !dropped && (work().filter(Work::running).isPresent() || lock.isReadByOtherThread());
     }
@@ -289,7 +298,8 @@ public final class LiveBranch {
     /**
      * Ends the running unit of work, and processes any message that was waiting for it.
      *
-     * @param failure a description of why the branch lacks some of the unit's work, or null if it has all of it
+     * @param failure the reason why some of the unit's work is missing, which makes the branch roll back; or null if
+     *     the work is complete
      * @param callbacks the unit's callbacks, which run once the outcome is known
      * @return whether the branch can still commit; it may already be prepared
      */
@@ -310,8 +320,8 @@ public final class LiveBranch {
     /**
      * Processes a message.
      *
-     * @return a future for the reply, which is empty if the message gets none; or null if this branch has been
-     *     dropped
+     * @return null if this branch has been dropped. Otherwise a future, whose value is empty if the message gets no
+     *     reply
      */
     @Nullable
     CompletableFuture<Optional<Reply>> receiveUnlessDropped(Message message) {
@@ -331,12 +341,15 @@ public final class LiveBranch {
         PendingOperation before = state().operation();
         BranchAction response = perform(new BranchEvent.MessageReceived(message));
         PendingOperation after = state().operation();
-        // An unchanged operation belongs to an earlier message.
+        // If the operation is unchanged, an earlier message is waiting for the unit, and this one is not.
         boolean waitsForUnit = after != null && after.awaitsUnit() && !after.equals(before);
         return waitsForUnit ? deferReply() : CompletableFuture.completedFuture(replyIn(response));
     }
 
-    /** Returns the reply that {@link #perform} completes after the unit. A superseded message gets no reply. */
+    /**
+     * Returns a future for the reply, which {@link #perform} completes when the unit has ended. Only one message can
+     * wait, so an earlier one that is still waiting gets no reply.
+     */
     private CompletableFuture<Optional<Reply>> deferReply() {
         if (pendingReply != null) {
             pendingReply.complete(Optional.empty());
@@ -350,7 +363,8 @@ public final class LiveBranch {
     }
 
     /**
-     * Prepares the branch for an early vote in a call's response, or for the initiator.
+     * Prepares the branch without waiting for PREPARE. This <i>early vote</i> travels in the response to a call, or in
+     * the commit request if the branch is the initiator's own.
      *
      * @param token the token of the expected branch
      * @return the vote, or empty if the token does not match or a unit is running
@@ -379,7 +393,8 @@ public final class LiveBranch {
     /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */
     void foundPrepared() {
         boolean wasInDoubt = isInDoubt();
-        // The event is created under the lock, because it depends on the result of a prepare that may still be running.
+        // The resource waits for its standby if this instance's prepare is unconfirmed. It must be called under the
+        // lock, because that prepare may still be running.
         runWithLock(() -> {
             if (!dropped) {
                 perform(resource.foundPrepared());
@@ -398,11 +413,11 @@ public final class LiveBranch {
     /**
      * Processes an event under the lock, and then completes the ended units and the pending reply if they are due.
      *
-     * @return the state machine's response to the source of the event, or null if there is none
+     * @return the state machine's response, which is a reply, a vote or a rejection of work; or null if there is none
      */
     private @Nullable BranchAction perform(BranchEvent event) {
         BranchAction response = driver.process(event);
-        // Before the reply, so that whoever learns of the commit finds no obsolete entry in a cache.
+        // Caches are invalidated before the reply, so that a service that learns of the commit finds no obsolete entry.
         completeUnitsIfOver();
         if (pendingReply != null && unit == null) {
             // This event has ended the unit, so a reply in its response is for the message that has waited.

@@ -25,13 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the messages of coordinators and peers to their branches, each on its own virtual thread.
+ * Passes the messages of coordinators and peers to their branches. Each message runs on its own virtual thread.
  *
- * <p>A request has a batch of messages. Its response contains the replies that are ready shortly after the first one,
- * so that a slow branch does not delay the others. The sender retries the remaining messages.
+ * <p>A request carries a batch of messages. The response is sent shortly after the first message has its result, and
+ * contains the replies that are ready by then, so that a slow branch does not delay the others. The sender retries the
+ * remaining messages.
  *
- * <p>Concurrency is limited according to the number of available connections. A duplicate of a message that is still
- * being processed shares its result.
+ * <p>Concurrency is limited according to the number of available connections. If a duplicate arrives while a message is
+ * still being processed, both receive the same result.
  */
 public final class MessageHandler implements ParticipantMessages, AutoCloseable {
 
@@ -134,7 +135,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     private void handle(Message key, Message message, CompletableFuture<Optional<Reply>> result) {
-        // The reply may have to wait for a unit of work to end, so do not block here.
+        // The branch may defer its reply until a running unit of work has ended. A callback handles the reply, so that
+        // this thread does not wait for it.
         CompletableFuture<Void> unused = deliver(message).thenAccept(reply -> {
             Optional<Reply> finalReply = reply.flatMap(ofBranch -> followUp(message, ofBranch));
             inProgress.remove(key);
@@ -149,8 +151,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
             if (message instanceof Message.Commit && !hasWorkedHere(message.transaction())) {
                 commitGate.beforeForeignCommit();
             }
-            // Unless the transaction's origin is stored first, recovery could take a prepared branch for another
-            // cluster's and never complete it.
+            // The ledger must first record that one of this participant's own coordinators began the transaction.
+            // Recovery could otherwise attribute the prepared branch to another cluster, and never complete it.
             boolean mayPrepareOrCommit =
                     message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
             if (mayPrepareOrCommit && !incarnations.register(message.transaction())) {
@@ -165,7 +167,10 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         }
     }
 
-    /** Returns false if the branch's work may have been done by another instance, or before a restart. */
+    /**
+     * Returns whether this process is known to have run a unit of work in the branch. If not, the work may have been
+     * done by another instance, or before a restart.
+     */
     private boolean hasWorkedHere(TransactionId transaction) {
         return branches.find(transaction)
                 .filter(branch -> branch.endedUnits().hasEndedUnit())
@@ -184,8 +189,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     /**
-     * Lets the {@link CommitGate} delay or withhold the acknowledgement of a COMMIT. The gate may block, because COMMIT
-     * never waits for a unit of work, so that this method runs on the message's own thread.
+     * Lets the {@link CommitGate} delay or withhold the acknowledgement of a COMMIT. The reply to a COMMIT never waits
+     * for a unit of work, so this method runs on the message's own thread, which the gate may safely block.
      */
     private Optional<Reply> passGate(Message message, Reply.Acknowledged acknowledgement) {
         try {
@@ -208,9 +213,11 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     /**
      * Returns whether the reply is a vote that may also go directly to the acceptors of Paxos Commit.
      *
-     * <p>It must be YES, because the acceptors take a direct vote as proof that the branch is durably prepared (rule
-     * Q5). It also carries the PREPARE's list of members as a proposal in ballot 0. Paxos allows one proposal for each
-     * ballot, so only the leader of the term in which the transaction began may use that ballot (rule Q8).
+     * <p>The vote must be YES, because the acceptors take a direct vote as proof that the branch is durably prepared
+     * (rule Q5).
+     *
+     * <p>The PREPARE must come from the leader of the term in which the transaction began (rule Q8). A direct vote
+     * proposes the PREPARE's list of members in ballot 0, and Paxos allows only one proposal for each ballot.
      */
     private static boolean allowsDirectVote(Message.Prepare prepare, Reply reply) {
         return reply instanceof Reply.Voted voted
@@ -220,7 +227,10 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
                 && !prepare.acceptors().isEmpty();
     }
 
-    /** Sends a YES vote to the acceptors, and returns a reply that says so. Otherwise returns the given reply. */
+    /**
+     * Sends a YES vote to the acceptors. Returns a reply that is marked as direct, or the given reply if the vote was
+     * not sent.
+     */
     private Reply voteDirectly(Message.Prepare prepare, Reply reply) {
         boolean sent;
         try {

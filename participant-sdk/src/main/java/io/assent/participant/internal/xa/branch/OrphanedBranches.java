@@ -12,11 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds branches whose transaction has ended without them (rule P12), including those that have voted early.
+ * Finds <i>orphans</i>, which are branches whose transaction has ended without them (rule P12). An orphan is either
+ * unprepared, or has voted early, in its response to a call.
  *
  * <p>An initiator learns of a branch from the response to its call. If that call times out, the initiator aborts the
- * transaction, but no ABORT message reaches the branch. The branch would then hold its locks until its deadline, so the
- * calls that wait for those locks would time out too and leave further orphans. A contended row would never recover.
+ * transaction, but no ABORT message reaches the branch. Without this class, the branch would hold its locks until its
+ * deadline. The calls that wait for those locks would time out too and leave further orphans, so a contended row would
+ * stay locked.
  *
  * <p>This class is not thread-safe.
  */
@@ -29,7 +31,7 @@ final class OrphanedBranches {
 
     private final BranchRegistry branches;
     private final CoordinatorClient coordinators;
-    private Set<LiveBranch> openBefore = Set.of();
+    private Set<LiveBranch> openAtLastScan = Set.of();
 
     OrphanedBranches(BranchRegistry branches, CoordinatorClient coordinators) {
         this.branches = branches;
@@ -37,8 +39,8 @@ final class OrphanedBranches {
     }
 
     /**
-     * Looks up the branches that were already open at the previous call, in one request. Short transactions therefore
-     * cause no lookup.
+     * Scans for orphans, and is called periodically. A scan looks up, in one request, the outcomes of only those
+     * branches that were already open at the previous scan. Short transactions therefore cause no lookup.
      *
      * @return the branches that can no longer commit, or none if the lookup has failed
      */
@@ -46,10 +48,10 @@ final class OrphanedBranches {
         Set<LiveBranch> open =
                 branches.all().stream().filter(LiveBranch::mayBeOrphaned).collect(Collectors.toSet());
         List<LiveBranch> candidates = open.stream()
-                .filter(openBefore::contains)
+                .filter(openAtLastScan::contains)
                 .limit(BranchRecovery.MAX_LOOKUP_SIZE)
                 .toList();
-        openBefore = open;
+        openAtLastScan = open;
         if (candidates.isEmpty()) {
             return List.of();
         }

@@ -42,10 +42,11 @@ final class RecentAborts {
     }
 
     /**
-     * Records why a branch must roll back. If the reply rejects a vote request or a one-phase commit, each distinct
-     * reason is also logged once, so that an operator can always find it.
+     * Records why a branch must roll back, if it must. The branch calls this method after every event. If the branch's
+     * response rejects a vote request or a one-phase commit, each distinct reason is also logged once, so that an
+     * operator can always find it.
      *
-     * @param response the reply to the requester, or null
+     * @param response the branch's response to the event, or null if it has none
      */
     void record(ParticipantBranch branch, @Nullable BranchAction response) {
         String reason = branch.explanation();
@@ -70,7 +71,7 @@ final class RecentAborts {
         }
     }
 
-    /** Returns the transaction's entry. A new one replaces the oldest if there are too many. */
+    /** Returns the transaction's entry, and creates it if necessary. Beyond the limit, the oldest entry is dropped. */
     private Entry entryOf(TransactionId transaction) {
         Entry entry = entries.computeIfAbsent(transaction, t -> new Entry());
         if (entries.size() > MAX_ENTRIES) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Creates the exceptions that the caller of a business method receives when a branch rejects its work. */
 public final class Rejections {
 
-    /** The reason of an abort whose deadline has ended work that was still running (rule P15). */
+    /** The reason for the abort if the transaction's deadline has ended work that was still running (rule P15). */
     public static final AbortReason TIMED_OUT =
             new AbortReason(AbortReason.Code.TIMEOUT, null, "the transaction timed out before the branch voted");
 
@@ -75,7 +75,10 @@ public final class Rejections {
                 URI.create(holder.getScheme() + "://" + holder.getRawAuthority()));
     }
 
-    /** Returns the error for a branch of the same name in another database, to which the call must not be resent. */
+    /**
+     * Returns the error for a branch that has this participant's ID, but belongs to a service with another database.
+     * Unlike with {@link #heldAt}, the call must not be resent there.
+     */
     public static BranchRefusedException duplicateId(TransactionId transaction, String participant, String endpoint) {
         return new BranchRefusedException(
                 ProblemType.BRANCH_CONFLICT,

@@ -20,13 +20,13 @@ import org.springframework.transaction.annotation.Isolation;
  * Executes the actions of one branch's state machine on the resource, and returns each result to {@link BranchDriver}
  * as the next event.
  *
- * <p>The prepare, commit and rollback are traced as Micrometer observations. Their parent is the first call that
- * worked in the branch, because coordinators do not propagate traces. After a restart that call is unknown, and nothing
- * is observed.
+ * <p>The prepare, commit and rollback are traced as Micrometer observations. Their parent is the observation of the
+ * first call that worked in the branch, because coordinators do not propagate traces. After a restart that call is
+ * unknown, and nothing is observed.
  */
 final class ResourceOperations {
 
-    /** The pause between two reads of a branch's stored state whose results must agree. */
+    /** The pause before a branch's stored state is read again, after an inconclusive read. */
     private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
 
     private final ResourceBranch resource;

@@ -20,15 +20,19 @@ import org.slf4j.LoggerFactory;
 /**
  * Helps the coordinators to end deadlocks between services, which no single database can see.
  *
- * <p>It reports which of this instance's branches wait, and for whom. If the reports of all services form a cycle, the
- * response names a <i>victim</i>, whose wait this class cancels (rule P13). Nothing is sent while no branch waits or
- * blocks another instance.
+ * <p>It reports which of this instance's branches wait, and for whom. It also reports a branch that blocks a database
+ * session outside this instance's branches, because another instance knows such a blocker only by its session. Nothing
+ * is sent while no branch waits or blocks such a session.
+ *
+ * <p>If the reported waits of all services form a cycle, the response names one transaction as the <i>victim</i>. This
+ * class then cancels the victim's wait (rule P13).
  */
 public final class WaitReporter extends PeriodicReporter {
 
     /**
-     * InnoDB refreshes its lock tables only after nobody has read them for 100 ms. All instances therefore look at the
-     * same multiples of this interval on their system clocks.
+     * The time between two observations. InnoDB refreshes its lock tables only after nobody has read them for 100 ms,
+     * so instances that read in turns could keep them stale. All instances therefore read at the same time, whenever
+     * their system clocks reach a multiple of this interval.
      */
     private static final long INTERVAL_MILLIS = 150;
 
@@ -41,9 +45,14 @@ public final class WaitReporter extends PeriodicReporter {
     private final WaitSource source;
     private final CoordinatorClient coordinators;
     private final Throttle warnings = new Throttle(Duration.ofMinutes(10));
-    private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
 
-    /** Each report replaces the previous one, so an empty report follows the last wait to withdraw it. */
+    /** The end of the pause after the coordinators have rejected a report. */
+    private volatile Deadline pauseEnd = Deadline.in(Duration.ZERO);
+
+    /**
+     * Whether an empty report is due when the last wait ends. Each report replaces the previous one, so the empty
+     * report withdraws the waits.
+     */
     private volatile boolean lastReportHadWaits;
 
     public WaitReporter(String participant, WaitSource source, CoordinatorClient coordinators) {
@@ -56,7 +65,7 @@ public final class WaitReporter extends PeriodicReporter {
     @Override
     protected Duration report() {
         try {
-            if (nextReport.isOver()) {
+            if (pauseEnd.isOver()) {
                 send();
             }
         } catch (RuntimeException e) {
@@ -113,7 +122,7 @@ public final class WaitReporter extends PeriodicReporter {
 
     private void onFailure(RuntimeException failure) {
         if (failure instanceof CoordinatorRefusedException) {
-            nextReport = Deadline.in(PAUSE_AFTER_REJECTION);
+            pauseEnd = Deadline.in(PAUSE_AFTER_REJECTION);
         }
         if (isRunning() && warnings.tryAcquire()) {
             LOG.warn(

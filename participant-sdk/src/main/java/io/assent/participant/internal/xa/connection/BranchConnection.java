@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * A handle on the connection of a branch, as the application sees it. Only the coordinator's decision ends a branch,
  * so {@code commit}, {@code rollback} and {@code close} do not reach the database. Savepoints work as usual.
  *
- * <p>After a change, only the transaction manager may call {@code commit}. The application's own {@code commit} or
- * {@code rollback} aborts the transaction, because the application would otherwise take its change for stored or undone.
+ * <p>If the application itself calls {@code commit} or {@code rollback} after a change to data, the distributed
+ * transaction aborts. The application would otherwise assume that its change has been stored or undone. Only Spring's
+ * transaction manager and Jdbi may call {@code commit} after a change.
  *
  * <p>The methods that this class does not override go to {@link BranchSession#forward}.
  */
@@ -45,12 +46,13 @@ abstract class BranchConnection extends InterceptedConnection {
     private final BranchSession session;
     private final StatementDeadline deadline = new StatementDeadline();
 
-    /** Whether the handle was opened during the manager's commit, for example by an entity listener. */
+    /** Whether the handle was opened during the transaction manager's commit, for example by an entity listener. */
     private final boolean openedDuringCommit;
 
     /**
-     * Whether Jdbi has opened this handle. Jdbi skips its own rollback unless it finds auto-commit mode, so the handle
-     * imitates that mode in order to see the rollback. Jdbi's commit leaves its work in the branch.
+     * Whether this handle imitates auto-commit mode, which it does if Jdbi has opened it. Without that mode, Jdbi
+     * assumes an outer transaction and skips its own rollback, so the SDK would not see that rollback. Jdbi's commit
+     * leaves its work in the branch.
      */
     private final boolean imitatesAutoCommit;
 
@@ -117,14 +119,14 @@ abstract class BranchConnection extends InterceptedConnection {
     }
 
     /**
-     * Returns whether a {@code commit} now comes from the transaction manager. The application's code also runs during
-     * the manager's commit, and is recognized by a handle that is younger than that commit.
+     * Returns whether a {@code commit} now comes from the transaction manager. Application code can also run during the
+     * manager's commit. Its calls are recognized by their handle, which was opened after that commit began.
      */
     private boolean isCommitOfManager() {
         return session.isCommitting() && !openedDuringCommit;
     }
 
-    /** Aborts the transaction if the application commits a change. Only Jdbi may do that. */
+    /** Aborts the transaction if the application commits a change, unless Jdbi has opened this handle. */
     private void checkCommitOfApplication() {
         if (changes == Changes.CERTAIN && !imitatesAutoCommit) {
             String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
@@ -136,7 +138,10 @@ abstract class BranchConnection extends InterceptedConnection {
         }
     }
 
-    /** Undoes nothing, but forbids the commit of the work if there may be a change. An earlier reason is kept. */
+    /**
+     * Undoes nothing. If this handle may have changed data, the call is recorded as a violation, which prevents the
+     * work from committing. An earlier violation is not replaced.
+     */
     @Override
     public void rollback() {
         if (changes != Changes.NONE && session.failure.violation() == null) {
@@ -230,7 +235,7 @@ abstract class BranchConnection extends InterceptedConnection {
         if (type == StatementDeadline.class) {
             return type.cast(deadline);
         }
-        recordPossibleChange();
+        recordPossibleChange(); // The SDK does not see the statements on the driver's connection.
         return session.exposeDriver(type);
     }
 

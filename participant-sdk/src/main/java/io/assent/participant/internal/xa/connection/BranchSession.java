@@ -51,7 +51,10 @@ public abstract class BranchSession {
     /** The pooled session behind the connection, once it has been needed. */
     private volatile @Nullable XaSession xaSession;
 
-    /** Null until a statement runs or a setting changes. */
+    /**
+     * Tracks the settings that can select a tenant, such as the schema. It is null until a statement runs or a setting
+     * changes, so it also tells whether the session {@linkplain #isUsed has been used}.
+     */
     private @Nullable TenantSelection tenant;
 
     private @Nullable BranchConnection firstHandle;
@@ -182,7 +185,7 @@ public abstract class BranchSession {
         return whileUsable(() -> JdbcProxies.forward(connection(), method, args));
     }
 
-    /** Returns the metadata even after a failure, because Spring needs the database's name to translate that failure. */
+    /** Returns the metadata even after a failure, because Spring needs the database's name to translate it. */
     DatabaseMetaData metaData() throws SQLException {
         if (isUsed() && !ended) {
             return resultOf(() -> exclusively(() -> connection().getMetaData()));
@@ -202,8 +205,8 @@ public abstract class BranchSession {
     }
 
     /**
-     * Unwraps the branch's connection. The SDK does not see the statements on the driver's connection, so a postponed
-     * insert of the branch's row cannot wait for them.
+     * Unwraps the branch's connection. If the insert of the branch's row has been deferred, it runs now, because the
+     * SDK will not see the statements on the driver's connection.
      */
     <T> T exposeDriver(Class<T> type) throws SQLException {
         return call(target -> {
@@ -348,7 +351,7 @@ public abstract class BranchSession {
             return false;
         }
         BranchPermit.Activity activity = current.activity();
-        current.cancel(activity, Rejections.TIMED_OUT);
+        current.cancel(activity, Rejections.TIMED_OUT); // Calls endWaitOf, which beginActivity has registered.
         return activity != null;
     }
 

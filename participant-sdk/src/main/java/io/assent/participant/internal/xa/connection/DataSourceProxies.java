@@ -16,8 +16,11 @@ import org.springframework.aop.scope.ScopedObject;
 import org.springframework.util.ClassUtils;
 
 /**
- * Creates the proxies that replace the application's data sources. A proxy passes {@code getConnection} to a {@link
- * WatchedDataSource}, and all other calls to the original. The proxy of a router also has that router's guard.
+ * Creates the proxies that replace the application's data sources. A proxy passes {@code getConnection} to a
+ * {@link WatchedDataSource}, and all other calls to the original.
+ *
+ * <p>A <i>router</i> is a data source that selects one of several others by a key on the thread. Its proxy also rejects
+ * statements that would run in the wrong database (see {@link SpringRouter} and {@link DynamicRouter}).
  */
 final class DataSourceProxies {
 
@@ -46,7 +49,10 @@ final class DataSourceProxies {
         return (DataSource) proxy.getProxy(seesSdk ? targetLoader : InterceptedDataSource.class.getClassLoader());
     }
 
-    /** Returns whether this is the router of dynamic-datasource. A scoped one does not count, as its pools change. */
+    /**
+     * Returns whether the data source is the router of the library dynamic-datasource. The proxy of a scoped bean does
+     * not count, because the pools behind it change.
+     */
     static boolean isDynamicRouter(DataSource dataSource) {
         return isRouter(dataSource, DynamicRouter.TYPE);
     }

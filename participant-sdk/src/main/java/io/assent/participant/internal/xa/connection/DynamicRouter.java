@@ -27,16 +27,17 @@ import org.springframework.beans.DirectFieldAccessor;
 
 /**
  * Supports the router of baomidou's dynamic-datasource, and runs only if that library is present. The router maps keys
- * to data sources, its <em>entries</em>, and {@code @DS} puts a key on the thread. The primary entry is the participant's
- * database. This class acts at three points:
+ * to data sources, its <em>entries</em>, and {@code @DS} puts a key on the thread. The primary entry is the
+ * participant's database. This class acts at three points:
  *
  * <ol>
  *   <li>At startup, it intercepts the pools inside the router, because they are not beans.
  *   <li>When a thread with a branch opens a connection, it selects the primary in place of a replica, which would not
  *       show the branch's changes.
- *   <li>Before each statement, it rejects the use of two annotations that silently lose their effect in a Spring
- *       transaction, and so when a caller becomes a branch or a saga step. The statements of a {@code @DS} method would
- *       run in the wrong database, and those of a failed {@code @DSTransactional} method would not be rolled back.
+ *   <li>It rejects a statement for which {@code @DS} or {@code @DSTransactional} has lost its effect. Both lose it
+ *       silently inside a Spring transaction, such as the one that the SDK begins for a branch or a saga step. The
+ *       statements of a {@code @DS} method would run in the wrong database, and those of a failed
+ *       {@code @DSTransactional} method would not be rolled back.
  * </ol>
  */
 final class DynamicRouter {
@@ -81,7 +82,7 @@ final class DynamicRouter {
                 call -> DataSourceProxies.opensConnection(call) ? guards.connection(call) : call.proceed());
     }
 
-    /** Returns the entry with its pool intercepted. An {@link ItemDataSource} is the library's own wrapper of a pool. */
+    /** Returns the entry with its pool intercepted. An {@link ItemDataSource} is the library's wrapper of a pool. */
     private static DataSource intercept(DataSource entry, UnaryOperator<DataSource> watch) {
         if (!(entry instanceof ItemDataSource item)) {
             return watch.apply(entry);
@@ -116,7 +117,10 @@ final class DynamicRouter {
         participantSource = pool;
     }
 
-    /** Opens a connection of the selected entry. A thread with a branch gets the primary if that has the same data. */
+    /**
+     * Opens a connection of the entry that the thread's key selects. If that entry is a replica, a thread with a branch
+     * gets a connection of the primary instead.
+     */
     private Connection connection(MethodInvocation call) throws SQLException {
         WatchedDataSource participant = participantSource;
         if (participant == null || !participant.readsFromBranch()) {
@@ -147,7 +151,7 @@ final class DynamicRouter {
 
     /**
      * Rejects another database inside a unit of work, because the branch would not include that work. An entry that the
-     * library has not created passes, because it may be the bean of another participant, which decides for itself.
+     * library has not created is allowed: it may be the bean of another participant, which has its own checks.
      */
     private void checkOtherDatabase(DataSource entry, WatchedDataSource participant) {
         boolean createdByLibrary = entry instanceof ItemDataSource;
@@ -212,16 +216,18 @@ final class DynamicRouter {
     }
 
     /**
-     * Returns whether the statement uses this connection only because of the SDK's transaction. Outside that, the
-     * application has chosen the database when it took the connection. The same holds for a connection in auto-commit
-     * mode, once the thread has no key any more.
+     * Returns whether a statement misses the database of the thread's new key only because of the SDK. An annotation of
+     * the SDK begins a transaction, which holds one connection for all statements. Without the annotation, the
+     * statement would have obtained its own connection for the new key.
      */
     private static boolean sdkIgnoresKey(Connection connection, String key) throws SQLException {
         if (!RoutedConnection.isEnclosed(connection)) {
-            return false;
+            return false; // The application's own transaction or connection ignores the key without the SDK too.
         }
-        boolean chosenByApplication = key.equals(PRIMARY) && connection.getAutoCommit();
-        return !chosenByApplication;
+        // The application has taken this connection under a key, and still uses it after removing that key.
+        boolean hasNoKey = key.equals(PRIMARY);
+        boolean keptByApplication = hasNoKey && connection.getAutoCommit();
+        return !keptByApplication;
     }
 
     /**

@@ -25,11 +25,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * A connection of the application's pool, which belongs to no branch. During a distributed transaction it rejects
- * writes, because they would survive an abort. {@link OutsideWorkRules} has the exceptions.
+ * writes, because they would survive an abort. {@link OutsideWorkRules} defines which writes are still allowed.
  *
  * <p>The check runs for each statement rather than when the connection is opened, because a thread may keep a
- * connection and enter a distributed transaction later. A write that the SQL text does not show, as in a function, is
- * left to the database, which {@link ReadOnlySession} makes read-only.
+ * connection and enter a distributed transaction later. The SQL text does not show every write, such as one inside a
+ * function. To make the database reject those writes, {@link ReadOnlySession} makes a Spring transaction read-only. In
+ * auto-commit mode, it makes the whole session read-only while such a write is possible.
  *
  * <p>The local transaction of a saga step or of {@code outside = LOCAL} also runs on such a connection, which therefore
  * offers an {@link IsolationControl} and a {@link StatementDeadline}.
@@ -50,10 +51,13 @@ abstract class OutsideConnection extends InterceptedConnection {
     private final IsolationControl isolation = new IsolationControl();
     private final StatementDeadline deadline = new StatementDeadline();
 
-    /** Whether the thread had no branch when it opened this connection. Queries here miss a later branch's changes. */
+    /**
+     * Whether the thread had no branch when it opened this connection. If a branch is opened later, queries on this
+     * connection miss its changes.
+     */
     private final boolean openedBeforeBranch;
 
-    /** The level to restore when the transaction ends, or null if it has not been changed. */
+    /** The isolation level to restore when the transaction ends, or null if it has not been changed. */
     private @Nullable Integer previousIsolation;
 
     /** Whether the application has the driver's connection, whose own API bypasses the check of statements. */
@@ -86,7 +90,7 @@ abstract class OutsideConnection extends InterceptedConnection {
     @Override
     protected @Nullable Object onStatement(Call call) throws Throwable {
         markUsedInTransaction();
-        // Only for warnings about writes that would survive a caller's failure.
+        // This rejects nothing. It only feeds the warnings about writes that would survive a caller's failure.
         WriteWatch.outsideBranch(() -> call.text().effect() == SqlEffect.CHANGES
                 && !KnownCaller.BEAN_CREATION.isOnStack()
                 && !KnownCaller.ISOLATED_WORK.isOnStack());
@@ -98,7 +102,7 @@ abstract class OutsideConnection extends InterceptedConnection {
         // A saga step must write on the connection that has inserted its record.
         WriteConfinement.check(target, call.sql(), dataSource.name(), rules::mayChange);
         decideRestriction(); // The open transaction stays writable, even if the thread later enters a distributed one.
-        readOnlySession.set(false); // An earlier statement in a distributed transaction may have switched it.
+        readOnlySession.set(false); // An earlier distributed transaction may have left the session read-only.
         return deadline.execute(call.statement(), call::proceed);
     }
 
@@ -143,7 +147,7 @@ abstract class OutsideConnection extends InterceptedConnection {
         boolean mayWrite = TransactionContext.current() == null || rules.mayChange();
         if (!mayWrite) {
             if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-                return; // Only a Spring transaction is restricted, so the next access decides again.
+                return; // Only a Spring transaction is restricted. One may be active by the next access.
             }
             if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
                 readOnlySession.restrictTransaction();
@@ -172,7 +176,10 @@ abstract class OutsideConnection extends InterceptedConnection {
         afterTransaction();
     }
 
-    /** Restores the level after every transaction, because a persistence context can keep its connection for the next. */
+    /**
+     * Restores the isolation level, and lets the next transaction change it again. This cannot wait for {@link #close},
+     * because a persistence context can keep its connection for the next transaction.
+     */
     private void afterTransaction() {
         restoreIsolation();
         isolation.begin(this::restartAt, /* declared= */ false);
@@ -190,7 +197,10 @@ abstract class OutsideConnection extends InterceptedConnection {
         return target.setSavepoint(name);
     }
 
-    /** The restriction must precede the savepoint, because InnoDB begins the transaction again for it. */
+    /**
+     * Decides on the restriction before the savepoint is set. To make a transaction read-only, InnoDB begins it again,
+     * which would discard the savepoint.
+     */
     private void beforeSavepoint() throws SQLException {
         decideRestriction();
         markUsedInTransaction();
@@ -220,7 +230,7 @@ abstract class OutsideConnection extends InterceptedConnection {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // InterceptedDataSource is only a marker, for which the data source stands.
+    @SuppressWarnings("unchecked") // For the marker type InterceptedDataSource, the result is the data source.
     public <T> T unwrap(Class<T> type) throws SQLException {
         Object sdkObject = sdkObject(type);
         if (sdkObject != null) {
@@ -249,13 +259,14 @@ abstract class OutsideConnection extends InterceptedConnection {
     public void close() throws SQLException {
         try (target) {
             readOnlySession.reset();
-            restoreIsolation(); // The end of the transaction may have failed.
+            restoreIsolation(); // A failed commit or rollback has not restored the level.
         }
     }
 
     /**
-     * Fixes the isolation level of the open transaction. Calls in auto-commit mode do not count, because a wrapper can
-     * select a tenant that way before the transaction begins.
+     * Prevents further changes to the isolation level of the open transaction, because a change would roll its work
+     * back. Calls in auto-commit mode do not count, because a wrapper can select a tenant with such calls before the
+     * transaction begins.
      */
     private void markUsedInTransaction() throws SQLException {
         if (isolation.canChange() && !target.getAutoCommit()) {

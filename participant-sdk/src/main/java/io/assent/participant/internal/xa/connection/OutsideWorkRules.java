@@ -35,7 +35,10 @@ final class OutsideWorkRules {
         this.errors = errors;
     }
 
-    /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
+    /**
+     * Returns whether the thread's current work is meant to be independent of the distributed transaction. Such work
+     * may change data outside a unit of work, and need not see the branch's changes.
+     */
     boolean mayChange() {
         return units.isDeclaredIndependent()
                 || KnownCaller.BEAN_CREATION.isOnStack()
@@ -59,10 +62,11 @@ final class OutsideWorkRules {
      * keeps the connection of the first query, even if the method changes data in a branch afterwards.
      */
     void rejectStaleRead(Connection connection, String sql) throws SQLException {
-        if (!keepsConnectionWithoutTransaction() || !visibility.needBranch() || mayChange()) {
+        if (!keepsConnectionWithoutTransaction() || !visibility.queriesNeedBranch() || mayChange()) {
             return;
         }
         String participant = dataSource.participant();
+        // A data source without a participant can still lead to a replica of a participant's database.
         boolean missesChanges = participant == null
                 ? dataSource.isReplicaOfChangedDatabase(connection)
                 : visibility.hasChanges(participant);
@@ -83,7 +87,8 @@ final class OutsideWorkRules {
         if (participant == null) {
             return;
         }
-        // The transactions of libraries, such as Spring Session's, have no name, and are not reported as independent.
+        // The method is null in the transactions of libraries such as Spring Session, which have no name. Their queries
+        // are not reported as independent.
         String method = TransactionSynchronizationManager.getCurrentTransactionName();
         if (method != null && visibility.missesFinishedUnits(participant)) {
             independentQueries.report(method);

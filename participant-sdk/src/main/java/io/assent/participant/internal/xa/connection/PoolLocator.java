@@ -21,10 +21,10 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the intercepted pool behind the participant's data source at startup, and rejects arrangements that are not safe.
+ * Finds the intercepted pool behind the participant's data source at startup, and rejects unsafe arrangements.
  *
- * <p>A branch takes its connection from the SDK's own pool, and never calls {@code getConnection} on the intercepted data
- * source. If that method selects a tenant or a role, the branch would run without it.
+ * <p>A branch takes its connection from the SDK's own pool, and never calls {@code getConnection} on the intercepted
+ * data source. If that method selects a tenant or a role, the branch would run without that tenant or role.
  */
 public final class PoolLocator {
 
@@ -41,12 +41,15 @@ public final class PoolLocator {
     private PoolLocator() {}
 
     /**
-     * Takes one connection through the wrappers to see where it comes from.
+     * Returns the intercepted pool behind the bean, which it finds by opening one connection through the bean's
+     * wrappers.
      *
-     * @param bypassWrappers whether the application has declared that branches need no {@code getConnection} method
+     * @param bypassWrappers whether the application has declared that branches may skip the {@code getConnection}
+     *     method of the intercepted data source
      * @throws StartupRefusedException if there are several databases, or a wrapper would not apply in a branch
      */
     public static WatchedDataSource locate(DataSource bean, String name, boolean bypassWrappers) throws SQLException {
+        // The bean may be a router only if it is dynamic-datasource's, whose primary is the participant's database.
         if (DataSourceChain.isRouting(bean) && !DataSourceProxies.isDynamicRouter(DataSourceChain.end(bean))) {
             throw new StartupRefusedException(
                     "The data source \"" + name + "\" routes to several databases ("
@@ -83,7 +86,10 @@ public final class PoolLocator {
         return found;
     }
 
-    /** ShardingSphere has its own error, because the remedies of the others would let a branch bypass its rules. */
+    /**
+     * Rejects ShardingSphere with a message of its own. A user who followed the advice in the other messages of
+     * {@link #locate} would let a branch bypass the sharding rules.
+     */
     private static void rejectSharding(Connection connection, String name) {
         ClassLoader loader = PoolLocator.class.getClassLoader();
         if (ClassUtils.isPresent(SHARDING_CONNECTION, loader)
@@ -97,7 +103,8 @@ public final class PoolLocator {
     }
 
     /**
-     * Returns the class whose {@code getConnection} a branch would skip, or null if the data source is a plain pool.
+     * Returns the class whose {@code getConnection} method may do something that a branch would miss, or null if there
+     * is none, as with a plain pool.
      */
     private static @Nullable Class<?> bypassedClass(DataSource dataSource) throws SQLException {
         if (dataSource instanceof Advised proxy) {
@@ -113,7 +120,10 @@ public final class PoolLocator {
         return DruidFilters.actingOnBorrow(dataSource).orElse(null);
     }
 
-    /** Advice without a pointcut applies to every method, unless it only introduces an interface. */
+    /**
+     * Returns whether any advice of the proxy applies to {@code getConnection}. Advice without a pointcut applies to
+     * every method, unless it only introduces an interface.
+     */
     private static boolean advisesGetConnection(Advised proxy) {
         Method getConnection = ClassUtils.getMethod(DataSource.class, "getConnection");
         Class<?> target = Objects.requireNonNullElse(proxy.getTargetClass(), DataSource.class);

@@ -14,8 +14,9 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /**
- * The read-only data source of a lazy proxy. It leads to the primary database once the transaction has a branch,
- * because a replica cannot see the branch's changes. The proxy of a database that is no participant's keeps its replica.
+ * Wraps the read-only data source of a {@link LazyConnectionDataSourceProxy}. Once the thread's transaction has a
+ * branch, this wrapper returns connections to the primary database, because a replica cannot see the branch's changes.
+ * If the primary database does not belong to a participant, it has no branch, so the replica stays in use.
  */
 final class ReadReplica extends DelegatingDataSource {
 
@@ -55,11 +56,12 @@ final class ReadReplica extends DelegatingDataSource {
     }
 
     private Connection open(ConnectionSource primary, ConnectionSource replica) throws SQLException {
-        if (new BranchVisibility(units).needBranch()) {
+        if (new BranchVisibility(units).queriesNeedBranch()) {
             Connection connection = primary.open();
             if (!WatchedDataSource.isForeign(connection)) {
                 return connection;
             }
+            // The primary database does not belong to a participant.
             connection.close();
         }
         return replica.open();

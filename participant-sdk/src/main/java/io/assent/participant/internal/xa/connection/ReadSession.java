@@ -11,7 +11,10 @@ import java.sql.SQLException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The session of queries outside a unit of work. It has one handle, and ends when that is closed. */
+/**
+ * A series of queries on a branch's connection outside a unit of work. The application receives a single
+ * {@link BranchConnection} handle, and closing that handle ends the session.
+ */
 final class ReadSession extends BranchSession {
 
     private final BranchRead read;
@@ -53,6 +56,7 @@ final class ReadSession extends BranchSession {
         return read.run(call, this::cancelAtDeadline);
     }
 
+    /** Returns false, because a read cannot change the isolation level of its branch. */
     @Override
     boolean raiseIsolation(int level) {
         return false;
@@ -60,7 +64,7 @@ final class ReadSession extends BranchSession {
 
     @Override
     void restoreSettings() throws SQLException {
-        // Once the read has lost its branch, the connection may already serve another one.
+        // Once the branch has given up its connection, that connection may already serve another branch.
         if (read.isOpen()) {
             tenant().settings().restore();
         }

@@ -10,8 +10,11 @@ import java.sql.Statement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection from a routing data source. It checks each statement, because the application can select another
- * database while the connection is open. The methods that this class does not override go to the router's connection.
+ * A connection from a routing data source (a <i>router</i>). It checks each statement, because the application can
+ * select another database while the connection is open, and the statement would still run on the first one.
+ *
+ * <p>The class is abstract because a {@link ForwardingSubclass} implements the remaining methods, by forwarding them to
+ * the router's connection.
  */
 abstract class RoutedConnection extends InterceptedConnection {
 
@@ -37,7 +40,8 @@ abstract class RoutedConnection extends InterceptedConnection {
     /**
      * Wraps a connection of a router.
      *
-     * @param guard the {@link DynamicRouter} or {@link SpringRouter}, to which the result unwraps
+     * @param guard the SDK's {@link DynamicRouter} or {@link SpringRouter} for that router. {@link #unwrap} returns it
+     *     when asked for its class
      */
     static Connection of(Connection target, Object guard, StatementCheck check) {
         return SUBCLASS.newInstance(target, guard, check);
@@ -56,7 +60,8 @@ abstract class RoutedConnection extends InterceptedConnection {
 
     @Override
     protected @Nullable Object onStatement(Call call) throws Throwable {
-        // The statements of a batch were checked when they were added, which is when the application chose.
+        // Each statement of a batch was checked when it was added, against the database that the application had
+        // selected at that time.
         if (!call.executesBatch()) {
             check.before(call.sql());
         }

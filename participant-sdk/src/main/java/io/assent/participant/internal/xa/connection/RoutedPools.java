@@ -29,8 +29,8 @@ import org.springframework.aop.framework.AopProxyUtils;
  * replicas of one participant's database. Thread-safe.
  *
  * <p>A pool counts as a replica once it shows a <em>marker</em>, a random value that {@link ReplicaDetector} has just
- * written to the primary. Equal tables are not enough: they may be a tenant's copy, whose statements must not be sent to
- * the primary.
+ * written to the primary. Equal tables are not enough: they may be a tenant's copy, whose statements must not be sent
+ * to the primary.
  */
 final class RoutedPools {
 
@@ -71,7 +71,10 @@ final class RoutedPools {
         return first.equals(second) || PoolSettings.of(first).connectsLike(PoolSettings.of(second));
     }
 
-    /** Returns whether the pool behind the selected entry is known to lead to a replica of the participant. */
+    /**
+     * Returns whether the data source that the router has selected is proven to lead to a replica of the participant's
+     * database. This method may write a marker, and wait until it appears there.
+     */
     boolean isReplica(DataSource selected, ReplicaDetector detector, String participant) throws SQLException {
         DataSource pool = poolOf(selected);
         if (replicas.contains(pool)) {
@@ -91,7 +94,10 @@ final class RoutedPools {
         return true;
     }
 
-    /** Writes a marker unless the pool has a recent one, and returns how long to wait for it. */
+    /**
+     * Writes a marker to the primary, unless one was recently written for this pool. Returns the time until which to
+     * wait for the marker to appear in the pool's database.
+     */
     private Deadline ensureFreshMarker(DataSource pool, ReplicaDetector detector, String participant)
             throws SQLException {
         marking.lock();
@@ -116,11 +122,12 @@ final class RoutedPools {
 
     /**
      * Rejects a write while the router selects a replica. The write would otherwise run on the primary, which the
-     * application has not chosen. There are two exceptions:
+     * application has not chosen. In two cases, the write is meant for the primary and is allowed:
      *
      * <ul>
-     *   <li>The application has declared the transaction, in which Spring ignores the key, and the replica is read-only.
-     *   <li>Hibernate flushes earlier changes, or the SDK runs its own statement. The key applies to neither.
+     *   <li>The application has declared the transaction, and the replica is read-only. Spring ignores a change of the
+     *       router's key inside a transaction.
+     *   <li>Hibernate flushes earlier changes, or the SDK runs its own statement. The router's key applies to neither.
      * </ul>
      */
     void checkWrite(DataSource replica) throws SQLException {

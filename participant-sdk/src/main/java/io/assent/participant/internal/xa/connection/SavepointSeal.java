@@ -11,12 +11,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices a rollback to a savepoint that precedes work which the rollback cannot undo, such as a call that has changed
- * data in another service. The transaction would otherwise commit that work, although the application has rolled back.
+ * Notices a rollback to a savepoint that was set before work which the rollback cannot undo, such as a call that has
+ * changed data in another service. The transaction would otherwise commit that work, although the application has
+ * rolled back.
  *
- * <p>Such work <em>seals</em> all savepoints that exist at that time. Savepoints of the JDBC API are identified by their
- * ascending numbers, and those of SQL statements by their names. This class is thread-safe, because another thread can do
- * the work.
+ * <p>Such work <em>seals</em> all savepoints that exist at that time. Savepoints of the JDBC API are identified by
+ * their ascending numbers, and those of SQL statements by their names. This class is thread-safe, because another
+ * thread can do the work that seals them.
  */
 final class SavepointSeal {
 
@@ -30,10 +31,13 @@ final class SavepointSeal {
     private int latestNumber;
     private int sealedUpTo;
 
-    /** The explanation of the last seal, or null if there has been none. */
+    /** The explanation of the last seal, or null while nothing is sealed. */
     private @Nullable String reason;
 
-    /** The savepoints that SQL statements have set since the last seal. */
+    /**
+     * The savepoints that SQL statements have set since the last seal. Any other name counts as sealed, so no names
+     * need to be recorded before the first seal.
+     */
     private final Set<String> unsealedNames = new HashSet<>();
 
     /** Seals the savepoints that have been set so far. */
@@ -52,7 +56,7 @@ final class SavepointSeal {
         return target.number() <= sealedUpTo ? Optional.ofNullable(reason) : Optional.empty();
     }
 
-    /** Observes SQL, and returns the reason if it rolls back to a sealed savepoint. */
+    /** Records the savepoints that the SQL sets, and returns the reason if it rolls back to a sealed one. */
     synchronized Optional<String> check(SqlText sql) {
         if (reason == null || sql.statements().stream().noneMatch(words -> COMMANDS.contains(words.getFirst()))) {
             return Optional.empty();

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionFailure {
 
-    /** The first exception of the driver. The application may catch it, but it may have undone work (rule P10). */
+    /**
+     * The driver's first exception, as text. Even if the application catches the exception, the database may have
+     * rolled back work because of it (rule P10).
+     */
     private volatile @Nullable String error;
 
     /** Why the work must not commit, even if its method returns normally. */
@@ -28,7 +31,7 @@ final class SessionFailure {
     /** The exception with which the connection was lost, and with it all work of the branch. */
     private volatile @Nullable SQLException connectionLoss;
 
-    /** The description of a deadlock between services whose victim the transaction is. */
+    /** The description of a deadlock between services, if this transaction has been chosen as its victim. */
     private volatile @Nullable String deadlock;
 
     private volatile boolean cancelled;
@@ -112,24 +115,27 @@ final class SessionFailure {
         }
     }
 
-    /** Returns the exception for the application, which names a deadlock, the deadline or an earlier error as the cause. */
+    /**
+     * Returns the exception that the application receives for a failure. If a deadlock, the deadline or an earlier
+     * error has led to the failure, the result names that reason.
+     */
     SQLException explain(SQLException failure, @Nullable XaSession session) {
         if (deadlock != null) {
-            // Not the cause, because Spring would translate that and report a timeout.
+            // The failure is attached as suppressed, because Spring would translate a cause and report a timeout.
             SQLException victim = new SQLTransactionRollbackException(deadlock, "40001");
             victim.addSuppressed(failure);
             return victim;
         }
         if (timedOut) {
-            // Libraries clean up only after an SQLException. Its cause determines the response or the initiator's
-            // exception.
+            // The rejection is wrapped, because libraries clean up only after an SQLException. As the cause, it still
+            // determines a participant's HTTP response, or the exception that an initiator receives.
             TransactionContext context = TransactionContext.current();
             BranchRefusedException rejection = Rejections.transactionOver(
                     context == null ? null : context.idIfBegun().orElse(null),
                     "The transaction has timed out, and its branch has been rolled back");
-            SQLException late = new SQLException(rejection.getMessage(), rejection);
-            late.addSuppressed(failure);
-            return late;
+            SQLException timeout = new SQLException(rejection.getMessage(), rejection);
+            timeout.addSuppressed(failure);
+            return timeout;
         }
         return session == null ? failure : session.engine().explain(failure, error);
     }

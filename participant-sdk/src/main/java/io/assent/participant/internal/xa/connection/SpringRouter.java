@@ -19,10 +19,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Guards Spring's {@link AbstractRoutingDataSource}, which maps a key on the thread to one of its <em>entries</em>, each
- * a data source. The router reads the key only when a transaction takes its connection. Once a caller has become a branch
- * or a saga step, a method that selects another database would therefore silently use the caller's. This class rejects
- * the statements of such a method.
+ * Guards Spring's {@link AbstractRoutingDataSource}, which maps a key on the thread to one of its <em>entries</em>,
+ * each a data source. The router reads the key only when a transaction takes its connection. A unit of work or a saga
+ * step runs in one Spring transaction, together with the methods that join it. If one of those methods selected another
+ * database, it would therefore silently use its caller's. This class rejects the statements of such a method.
  *
  * @param name the name of the router's bean
  */
@@ -52,13 +52,16 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
     }
 
     /**
-     * Checks the statements of one connection. It compares the entry that has opened the connection with the one that
-     * a statement would use without the SDK, which depends on how the Spring transaction has begun:
+     * Checks the statements of one connection. It compares the entry that has opened the connection with the entry that
+     * a statement would use without the SDK. The latter depends on how the Spring transaction has begun:
      *
      * <ul>
-     *   <li>If the application has begun it and has taken the connection at once, the SDK has changed nothing.
-     *   <li>If the application has begun it behind a lazy proxy, the key of its first statement applies to all.
-     *   <li>Otherwise each statement would use the entry of the thread's current key.
+     *   <li>If the application has begun the transaction and has taken the connection at once, both entries are the
+     *       same.
+     *   <li>If the application has begun the transaction behind a lazy connection proxy, all statements would use the
+     *       entry that the first one has selected.
+     *   <li>Otherwise, as when an annotation of the SDK has begun the transaction, each statement would use the entry
+     *       of the thread's current key.
      * </ul>
      */
     private static final class EntryCheck implements RoutedConnection.StatementCheck {
@@ -70,10 +73,10 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
         private final boolean openedAtBegin;
 
         /**
-         * The entry that has opened the connection, or null if that is unknown. The key may change with every reading,
-         * so it is read only in a distributed transaction, or when a saga step begins.
+         * The entry that has opened the connection, or null if that is unknown. A router may return another key each
+         * time it is asked, so this entry is determined only in a distributed transaction, or when a saga step begins.
          */
-        private volatile @Nullable DataSource opened;
+        private volatile @Nullable DataSource openingEntry;
 
         /** The entry that the latest statement would have used without the SDK, or null if no key has selected one. */
         private volatile @Nullable DataSource selected;
@@ -85,7 +88,7 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
             this.guard = guard;
             this.connection = connection;
             this.openedAtBegin = openedAtBegin;
-            this.opened = TransactionContext.current() == null ? null : guard.selectedOrDefaultEntry();
+            this.openingEntry = TransactionContext.current() == null ? null : guard.selectedOrDefaultEntry();
         }
 
         @Override
@@ -93,7 +96,7 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
             // The first write of a saga step is the SDK's insert of the step's record, not the application's.
             boolean stepIsBeginning = WriteConfinement.awaitsFirstWrite();
             if (stepIsBeginning && TransactionContext.current() == null) {
-                opened = guard.selectedOrDefaultEntry();
+                openingEntry = guard.selectedOrDefaultEntry();
             }
             boolean begunByApplication = EnclosingTransaction.isBegunByApplication();
             if (begunByApplication && openedAtBegin) {
@@ -113,13 +116,13 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
 
         private void rejectOtherDatabase(@Nullable DataSource wanted, WatchedDataSource actual, String sql)
                 throws SQLException {
-            DataSource used = opened;
-            if (wanted == null || wanted.equals(used)) {
+            DataSource opening = openingEntry;
+            if (wanted == null || wanted.equals(opening)) {
                 return;
             }
             // An entry without a known URL cannot be compared, and passes.
             boolean comparable = PoolSettings.of(wanted).url() != null;
-            if (comparable && !actual.canReplace(wanted, used, connection, sql)) {
+            if (comparable && !actual.canReplace(wanted, opening, connection, sql)) {
                 throw guard.otherDatabaseError(actual);
             }
         }
@@ -153,8 +156,9 @@ record SpringRouter(AbstractRoutingDataSource router, String name) {
     }
 
     /**
-     * Returns the entry that the application selects by a key, or null. Spring's read-only flag is hidden from the
-     * router meanwhile, because a replica that it derives from the flag is not a selection of the application.
+     * Returns the entry that the application selects by a key, or null. This method hides Spring's read-only flag while
+     * it asks the router for the key. A router may choose a replica because of that flag, which does not count as a
+     * selection by the application.
      */
     private @Nullable DataSource selectedEntry() {
         boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Finds out which tenant a router's data source, or <em>entry</em>, would select, by letting it open a connection and
- * reading that connection's catalog and schemas. Thread-safe.
+ * Finds out which tenant an <em>entry</em> would select. An entry is one of the target data sources of a routing data
+ * source. The probe lets the entry open a connection, and reads that connection's catalog and schemas. Thread-safe.
  *
- * <p>An entry that wraps the participant's pool asks that pool for the connection. During the probe, it is lent a spare
- * session of the SDK instead, because both alternatives would do harm:
+ * <p>An entry that wraps the participant's pool asks that pool for the connection. During the probe, the entry receives
+ * a spare session of the SDK's own pool instead, because both alternatives would do harm:
  *
  * <ul>
  *   <li>On the transaction's own connection, the entry could change the schema.
- *   <li>A second connection from the pool would never arrive once every connection is held by a transaction that needs
- *       this check.
+ *   <li>A second connection from the participant's pool would never arrive once every connection is held by a
+ *       transaction that needs this check.
  * </ul>
  */
 final class TenantProbe {
@@ -35,8 +35,8 @@ final class TenantProbe {
     private final UnitOfWorkTracker units;
 
     /**
-     * The tenant that each entry has selected in its last probe. An entry may select one for each request, so remembering
-     * all of them would soon let it pass with any tenant.
+     * The tenant that each entry has selected in its last probe. A match with it saves another probe. Earlier tenants
+     * are not kept: an entry may select a different tenant for each request, and would soon match every connection.
      */
     private final Map<DataSource, String> lastTenants = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -72,11 +72,12 @@ final class TenantProbe {
     /**
      * Returns whether the selected entry would use the same tenant as the connection does.
      *
+     * @param selected the entry that the router selects for the current statement
      * @param opened the entry that has opened the connection
      */
     boolean hasSameTenant(DataSource selected, DataSource opened, Connection connection) throws SQLException {
         if (RoutedPools.isPool(selected) && RoutedPools.isPool(opened)) {
-            return true; // Only a wrapper selects a tenant.
+            return true; // Neither entry is a wrapper, and only a wrapper around a pool selects a tenant.
         }
         String actual = tenantOf(connection);
         if (actual.equals(lastTenants.get(selected))) {
@@ -100,7 +101,7 @@ final class TenantProbe {
         }
     }
 
-    /** Returns the connection that stands in for one of the pool, or null unless this thread is probing an entry. */
+    /** Returns the spare connection that replaces a pooled one during a probe, or null if this thread runs none. */
     @Nullable
     Connection connectionForProbe() throws SQLException {
         Loan loan = loans.isEmpty() ? null : loans.get(Thread.currentThread());

@@ -8,19 +8,23 @@ import io.assent.participant.internal.jdbc.sql.SqlText;
 import java.sql.SQLException;
 
 /**
- * Confines a selected schema, role or parameter to one {@link BranchSession}, and notices an application that expects
- * it to last longer.
+ * Confines a <i>selection</i> to one {@link BranchSession}, such as a unit of work. A selection is a change of the
+ * connection's schema, role or custom parameter, by which an application chooses a tenant. The setting is restored when
+ * the session ends, and this class notices an application that expects it to last longer.
  *
  * <p>For example, a {@code @DistributedTransactional} method runs {@code SET search_path} in one local transaction and
  * its queries in the next. The setting has been restored in between, so the queries would reach another tenant's data.
- * The first unit is recognized because it selects a tenant and accesses no data. A later unit that accesses data without
- * a selection of its own is then rejected.
+ * The first unit has made an <i>unused</i> selection: it has run statements, but has accessed no data. A later unit
+ * that accesses data without a selection of its own is then rejected.
  */
 final class TenantSelection {
 
-    /** The most that the session's statements have done. It only advances. */
+    /** How far the session's statements have gone. The value never returns to an earlier constant. */
     private enum Progress {
-        /** A wrapper may have called {@code setSchema}, as it does for every local transaction, even an empty one. */
+        /**
+         * No statement has run. A selection in this state does not count as unused, because a data source wrapper may
+         * call {@code setSchema} for every local transaction, even an empty one.
+         */
         NO_STATEMENT,
         /** Statements have run, but have only changed settings. */
         CONFIGURED,
@@ -42,7 +46,10 @@ final class TenantSelection {
         return settings;
     }
 
-    /** Saves the settings that the statement changes, and rejects it if it relies on an earlier unit's selection. */
+    /**
+     * Saves the current values of the settings that the statement changes. Rejects the statement if it relies on an
+     * earlier unit's selection.
+     */
     void beforeStatement(SqlText sql, XaSession session) throws SQLException {
         if (!sql.ordinary()) {
             settings.saveBefore(sql);
@@ -64,12 +71,18 @@ final class TenantSelection {
         progress = Progress.ACCESSED_DATA;
     }
 
-    /** The {@link XaSession} outlives a unit, so it carries the fact that an earlier one has only selected a tenant. */
+    /**
+     * Returns whether this unit has selected no tenant, although an earlier unit has made an unused selection. The
+     * {@link XaSession} remembers that selection, because it outlives the units.
+     */
     private boolean reliesOnEarlierSelection(XaSession session) {
         return !settings.hasSelectedTenant() && session.hasUnusedSelection();
     }
 
-    /** Called at the end of a unit that has selected a tenant. In an initiator, records whether the selection was unused. */
+    /**
+     * Called at the end of a unit that has selected a tenant. If this service is the transaction's initiator, records
+     * whether the selection was unused.
+     */
     void unitEnded(XaSession session) {
         TransactionContext context = TransactionContext.current();
         if (context != null && context.isInitiated()) {

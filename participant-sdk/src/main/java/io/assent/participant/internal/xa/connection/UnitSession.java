@@ -54,21 +54,23 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     /** False for as long as the unit has certainly only read. */
     private boolean mayHaveChanged;
 
-    /** Whether a statement may have left state that outlasts the transaction, such as a session-level lock. */
+    /** Whether a statement may have created database state that outlasts the transaction, such as a named lock. */
     private boolean hasSessionState;
 
     private @Nullable ReadModifyWriteDetector readModifyWrite;
 
-    /** Set once the transaction manager is about to commit. */
+    /** The action to run at the transaction manager's commit. It is null until the manager is about to commit. */
     private @Nullable Runnable onCommit;
 
-    /** Set while the unit waits for the transaction manager to close its handle. */
+    /**
+     * The action to run when the transaction manager closes its handle, or null if the unit is not waiting for that.
+     */
     private @Nullable Runnable onRelease;
 
     /**
      * Creates a session without using the branch.
      *
-     * @param branch supplies the branch on first use, and opens it if the unit has not done so
+     * @param branch supplies the branch when its connection is first needed, and opens the branch if necessary
      */
     public UnitSession(Supplier<ResourceBranch> branch, DatabaseTraits traits) {
         super(() -> branch.get().connection(), traits);
@@ -87,7 +89,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     @Override
     void released(BranchConnection handle) {
         Runnable action = onRelease;
-        boolean closedByManager = handle == firstHandle();
+        boolean closedByManager = handle == firstHandle(); // The transaction manager opens a unit's first handle.
         if (closedByManager && action != null) {
             onRelease = null;
             action.run();
@@ -133,7 +135,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         super.check(call, sql);
     }
 
-    /** The branch lets nothing else use its connection while a unit is running. */
+    /** Runs the call directly, because the branch lets nothing else use its connection while a unit is running. */
     @Override
     @Nullable
     Object exclusively(ThrowingCall call) throws Throwable {
@@ -260,7 +262,10 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         }
     }
 
-    /** Runs {@code acquire} as one activity of the permit, in which deadlock detection finds the lock's holder. */
+    /**
+     * Runs {@code acquire} as an activity of the branch's permit, as a statement does, so that deadlock detection sees
+     * the wait. {@code acquire} receives a callback through which it reports the transaction that holds the lock.
+     */
     @Override
     public void awaitLock(Consumer<Consumer<TransactionId>> acquire) {
         BranchPermit permit;
@@ -283,18 +288,24 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         return !mayHaveChanged;
     }
 
-    /** A cancellation rejects all further statements, including the one that would have released the state. */
+    /**
+     * Returns whether the unit was cancelled after it may have created session state. A cancellation rejects all
+     * further statements, including the one that would have released that state.
+     */
     @Override
-    public boolean mayHaveLeftState() {
+    public boolean mayHaveLeftSessionState() {
         return failure.isCancelled() && hasSessionState;
     }
 
     @Override
-    public boolean hasSelectedData() {
+    public boolean hasSelectedTenant() {
         return isUsed() && tenant().settings().hasSelectedTenant();
     }
 
-    /** A database keeps the locks of a closed connection for as long as its statement runs, so that is ended first. */
+    /**
+     * Cancels the running statement, and then closes the connection. A database would otherwise keep the locks of the
+     * closed connection until that statement has ended.
+     */
     @Override
     public void disconnect() {
         cancelUntilIdle();
@@ -305,7 +316,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         }
     }
 
-    /** Repeats the cancellation, because a statement misses one that comes before it has reached the database. */
+    /** Repeats the cancellation, because it has no effect on a statement that has not reached the database yet. */
     private void cancelUntilIdle() {
         Deadline until = Deadline.in(CANCEL_TIMEOUT);
         boolean wasRunning = cancelAtDeadline();
@@ -323,8 +334,9 @@ public final class UnitSession extends BranchSession implements BranchAccess {
 
     @Override
     void restoreSettings() throws SQLException {
-        if (hasSelectedData()) {
-            // The selection ends here. If it was meant for the next unit, that one must not run without it.
+        if (hasSelectedTenant()) {
+            // restore() undoes the selection. If an initiator's unit has only selected the tenant and accessed no data,
+            // this call records that, so that a later unit is rejected unless it selects a tenant itself.
             tenant().unitEnded(xaSession());
         }
         tenant().settings().restore();

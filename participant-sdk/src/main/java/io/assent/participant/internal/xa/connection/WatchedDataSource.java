@@ -27,12 +27,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Decides which connection a {@code DataSource} of the application returns. {@link DataSourceProxies} sends every call
  * of {@code getConnection} here.
  *
- * <p>A participant's data source returns the branch's connection inside a unit of work, and also outside of one if
- * the branch has earlier work that a query must see. Any other connection comes from the pool as an {@link
- * OutsideConnection}, which may only read during a distributed transaction.
+ * <p>Inside a unit of work, a participant's data source returns the branch's connection. It also does so outside a unit
+ * if the branch has earlier work that a query must see. Each such use of the branch's connection is a
+ * {@link BranchSession}. Any other connection comes from the pool as an {@link OutsideConnection}, which may only read
+ * during a distributed transaction.
  *
- * <p>A data source without a participant is either a wrapper or a router in front of a participant's, or it leads to
- * another database. A unit of work may not use another database, because the branch would not include that work.
+ * <p>A <em>router</em> is a data source that selects one of several others, its <em>entries</em>. A data source without
+ * a participant is either a wrapper or a router in front of a participant's data source, or it leads to another
+ * database. A unit of work may not use another database, because the branch would not include that work.
  */
 public final class WatchedDataSource {
 
@@ -66,7 +68,7 @@ public final class WatchedDataSource {
         this.outsideRules = new OutsideWorkRules(this, units, outsideWork);
     }
 
-    /** Returns the name of the bean, or that of the pool in its router. */
+    /** Returns the bean name or, for a pool inside a {@link DynamicRouter}, the name of its entry. */
     public String name() {
         return name;
     }
@@ -106,7 +108,9 @@ public final class WatchedDataSource {
         return outsideRules;
     }
 
-    /** Returns whether the pool is known to lead to a replica of the database of this data source's participant. */
+    /**
+     * Returns whether this is a participant's data source, and the pool is known to lead to a replica of its database.
+     */
     boolean hasReplica(DataSource pool) throws SQLException {
         Owner own = owner;
         return own != null && own.pools().isReplica(pool, replicas, own.participant());
@@ -138,13 +142,15 @@ public final class WatchedDataSource {
         return opened == null || own.tenants().hasSameTenant(selected, opened, connection);
     }
 
-    /** Returns whether the connection comes from a data source that is no participant's. */
+    /** Returns whether the connection comes from a data source that belongs to no participant. */
     static boolean isForeign(Connection connection) throws SQLException {
         WatchedDataSource source = behind(connection);
         return source == null || !source.hasParticipant();
     }
 
-    /** Returns the data source that has opened the connection, or null if that is not intercepted. */
+    /**
+     * Returns the data source that has opened the connection, or null if the SDK does not intercept that data source.
+     */
     static @Nullable WatchedDataSource behind(Connection connection) throws SQLException {
         if (wraps(connection, BranchSession.class)) {
             return connection.unwrap(BranchSession.class).source;
@@ -165,6 +171,10 @@ public final class WatchedDataSource {
         return Optional.empty();
     }
 
+    /**
+     * Returns whether the connection is that of this participant's running unit, or comes from this data source's pool
+     * and has auto-commit off.
+     */
     private boolean isOwnTransaction(Connection connection) {
         Owner own = owner;
         try {
@@ -181,9 +191,9 @@ public final class WatchedDataSource {
         }
     }
 
-    /** Returns whether this thread's queries have a branch to see. */
+    /** Returns whether this thread's queries must see the work of a branch, and so must not go to a replica. */
     boolean readsFromBranch() {
-        return visibility.needBranch();
+        return visibility.queriesNeedBranch();
     }
 
     /** Returns the connection for an intercepted call of {@code getConnection}. */
@@ -197,7 +207,7 @@ public final class WatchedDataSource {
         if (own == null) {
             return connectionWithoutParticipant(pool, inUnit);
         }
-        // A thread that probes which tenant a router's entry selects is lent a spare connection.
+        // While TenantProbe opens a connection through a router's entry, this thread gets a spare one of the SDK.
         Connection forProbe = hasLogin ? null : own.tenants().connectionForProbe();
         if (forProbe != null) {
             return forProbe;
@@ -206,7 +216,7 @@ public final class WatchedDataSource {
         if (session == null) {
             return outside(pool);
         }
-        // A unit's first connection belongs to its transaction manager, which spares most units the stack walk.
+        // A unit's first connection belongs to its transaction manager, so only later ones need the stack walk.
         boolean forManager = inUnit && session.firstHandle() == null;
         if (!forManager && KnownCaller.ISOLATED_WORK.isOnStack()) {
             // The work of an ID generator or a lock library must survive a rollback of the branch.
@@ -217,7 +227,7 @@ public final class WatchedDataSource {
         return DruidFilters.apply(target, session.open(hasLogin ? (String) arguments[0] : null));
     }
 
-    /** Returns the source that lets the intercepted call proceed to the target. It opens no connection yet. */
+    /** Returns a source whose {@code open} lets the intercepted call proceed to the target. */
     private static ConnectionSource poolBehind(MethodInvocation call, boolean hasLogin) {
         ConnectionSource direct = () -> DruidFilters.allowExemptions(DataSourceProxies.proceed(call));
         return hasLogin ? direct : () -> HandlerAutoCommit.apply(direct.open());
@@ -231,7 +241,7 @@ public final class WatchedDataSource {
         throw outsideWork.ofOtherParticipant(name, own.participant());
     }
 
-    /** Begins a read in the branch, or returns null if this thread's queries have no branch here to see. */
+    /** Begins a read in the participant's branch, or returns null if this thread's queries need not see that branch. */
     private @Nullable BranchSession beginReadingSession(Owner own) {
         return visibility
                 .begin(own.participant())
@@ -239,13 +249,16 @@ public final class WatchedDataSource {
                 .orElse(null);
     }
 
-    /** A data source other than the participant's may still be a wrapper or a router that leads to it. */
+    /**
+     * Returns the connection of a data source that has no participant, but may be a wrapper or a router in front of a
+     * participant's data source.
+     */
     private Connection connectionWithoutParticipant(ConnectionSource pool, boolean inUnit) throws SQLException {
         Connection connection = openOnPrimaryIfNeeded(pool);
         if (wraps(connection, BranchSession.class)) {
             return connection; // A participant's data source behind this one has returned its branch's connection.
         }
-        if (visibility.needBranch() && DataSourceChain.isRouting(target)) {
+        if (visibility.queriesNeedBranch() && DataSourceChain.isRouting(target)) {
             closeAndRejectIfReplica(connection);
         }
         if (wraps(connection, WatchedDataSource.class)) {
@@ -269,16 +282,19 @@ public final class WatchedDataSource {
         }
     }
 
-    /** Returns whether the connection may lead to a replica of a database that this thread's transaction has changed. */
+    /** Returns whether the connection may lead to a replica of a database that the thread's transaction has changed. */
     boolean isReplicaOfChangedDatabase(Connection connection) throws SQLException {
         boolean primary = wraps(connection, WatchedDataSource.class)
                 && connection.unwrap(WatchedDataSource.class).hasParticipant();
         return !primary && replicas.mayBeReplica(connection, visibility::hasChanges);
     }
 
-    /** Routers choose a replica by Spring's read-only flag, so the flag is hidden from them if there is a branch. */
+    /**
+     * Opens a connection that avoids a replica if this thread's queries must see a branch. Routers choose a replica by
+     * Spring's read-only flag, so this method hides that flag from them.
+     */
     private Connection openOnPrimaryIfNeeded(ConnectionSource pool) throws SQLException {
-        if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly() || !visibility.needBranch()) {
+        if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly() || !visibility.queriesNeedBranch()) {
             return pool.open();
         }
         TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);

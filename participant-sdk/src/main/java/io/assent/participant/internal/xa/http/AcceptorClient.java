@@ -36,9 +36,10 @@ import tools.jackson.core.JacksonException;
  * Under Paxos Commit, sends a branch's YES vote directly to the <i>acceptors</i>, which are the coordinators' stores
  * for votes. That saves the hop through the leader.
  *
- * <p>A vote goes to a majority of the acceptors that the PREPARE names, in its order. It goes to the rest as soon as
- * one of those does not accept it. Votes queued for the same acceptor share a request. Nothing is retried, because the
- * leader relays any vote that the acceptors do not report. This class is thread-safe.
+ * <p>The PREPARE lists the acceptors. A vote first goes to just enough of them to form a majority, in the order of that
+ * list. As soon as one of these fails to accept the vote, it also goes to the remaining acceptors, the
+ * <i>fallbacks</i>. Votes queued for the same acceptor share a request. Nothing is retried, because the leader relays
+ * any vote that the acceptors do not report. This class is thread-safe.
  */
 public final class AcceptorClient implements DirectVotes, AutoCloseable {
 
@@ -85,7 +86,10 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         this.post = post;
     }
 
-    /** Selects which acceptor URLs in a PREPARE may receive votes, and with them the secret. */
+    /**
+     * Selects which acceptor URLs in a PREPARE may receive votes. If this service has a secret for the coordinators,
+     * each vote carries it, so the sender of a forged PREPARE could otherwise obtain it.
+     */
     public enum Recipients {
         /** Any URL, because a secret proves that the PREPARE came from a coordinator. */
         ALL,
@@ -197,7 +201,10 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         return targets;
     }
 
-    /** Copies the members exactly as the leader sent them, because its proof covers only that list (rule Q11). */
+    /**
+     * Builds the vote. The members are copied exactly as the leader sent them, because the PREPARE's proof is a MAC
+     * over that list, which the acceptor verifies (rule Q11).
+     */
     private static VotesForm.Item form(Message.Prepare prepare) {
         return new VotesForm.Item(
                 prepare.transaction().toString(),
@@ -280,7 +287,8 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
                 if (!accepted.contains(vote.key())) {
                     vote.takeFallbacks().forEach(fallback -> enqueue(vote, fallback));
                 }
-                // After the fallbacks have been counted, or the vote would stop being in flight twice.
+                // The fallbacks are enqueued first. Otherwise pendingResponses could reach zero twice, and the vote
+                // would be subtracted from pendingVotes twice.
                 vote.pendingResponses--;
                 if (vote.pendingResponses == 0) {
                     pendingVotes--;

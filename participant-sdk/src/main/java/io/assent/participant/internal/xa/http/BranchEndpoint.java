@@ -45,7 +45,10 @@ public final class BranchEndpoint extends HttpServlet {
         this.access = access;
     }
 
-    /** Returns a filter that serves requests with credentials at once, so that no later filter can interfere. */
+    /**
+     * Returns a filter that passes a request with valid credentials directly to this servlet, so that the application's
+     * filters cannot interfere. Any other request continues through those filters.
+     */
     public Filter filter() {
         return (request, response, chain) -> {
             if (access.hasCredentials((HttpServletRequest) request)) {
@@ -107,8 +110,9 @@ public final class BranchEndpoint extends HttpServlet {
     }
 
     /**
-     * Returns whether the sender may send all parts of a request. A message with the field {@code from} is a peer's.
-     * Only a coordinator may send other messages, or horizons, which lead to the deletion of records.
+     * Returns whether the sender may send all parts of a request. Only a coordinator may send horizons, which lead to
+     * the deletion of records, or a message without the field {@code from}. That field marks the message of a peer,
+     * which is another participant of the transaction.
      */
     private boolean maySend(EndpointAccess.Sender sender, List<MessageForm> forms, @Nullable List<String> horizons) {
         boolean coordinator = sender == EndpointAccess.Sender.COORDINATOR;
@@ -120,12 +124,12 @@ public final class BranchEndpoint extends HttpServlet {
     }
 
     /**
-     * Returns whether a peer's message is allowed. Its inquiry aborts a branch that has not voted, so it is accepted
-     * only under three-phase commit, which needs it (rule T1).
+     * Returns whether a peer's message is an inquiry that this endpoint accepts. An inquiry aborts a branch that has
+     * not voted, so it is accepted only under three-phase commit, which needs it (rule T1).
      */
     private boolean isAllowedInquiry(MessageForm form) {
         return access.peers()
-                && form.toMessage(0).orElse(null) instanceof Message.Inquire inquiry
+                && form.toMessage(/* now= */ 0).orElse(null) instanceof Message.Inquire inquiry
                 && inquiry.protocol().preCommits();
     }
 

@@ -18,10 +18,16 @@ import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import tools.jackson.core.JacksonException;
 
-/** Posts a request to another node and reads its response, without retries and without following redirects. */
+/**
+ * Posts a JSON request to an acceptor or to another participant, and reads the response. This class neither retries nor
+ * follows redirects.
+ */
 final class JsonPoster implements AutoCloseable {
 
-    /** The maximum response size. It fits a rejection of every vote in a full request, or several branch states. */
+    /**
+     * The maximum response size. It is enough for an acceptor to reject every vote of the largest request, or for a
+     * participant to report the states of several branches.
+     */
     private static final int MAX_RESPONSE_BYTES = 128 * 1024;
 
     private final Tls tls;
@@ -59,7 +65,8 @@ final class JsonPoster implements AutoCloseable {
         byte[] json = WireJson.MAPPER.writeValueAsBytes(body);
         request.getHeaders().setContentLength(json.length);
         request.getBody().write(json);
-        // Close the stream first, because closing the response would drain it.
+        // The stream is declared last, so that it is closed first. Closing the response would otherwise read the rest
+        // of the body.
         try (ClientHttpResponse response = request.execute();
                 InputStream content = response.getBody()) {
             byte[] bytes = content.readNBytes(MAX_RESPONSE_BYTES + 1);

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends inquiries to the endpoints of peers, each on a virtual thread. An inquiry that exceeds the concurrency limit is
- * dropped, and is sent again later.
+ * Asks a branch's <em>peers</em>, the other members of its transaction, for their state over HTTP. Each inquiry runs on
+ * a virtual thread. This client drops an inquiry that exceeds the concurrency limit, because the branch asks again
+ * later.
  */
 public final class PeerClient implements PeerInquirer, AutoCloseable {
 
@@ -35,7 +36,7 @@ public final class PeerClient implements PeerInquirer, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
     private final @Nullable PeerSecret secret;
-    private final JsonPoster post;
+    private final JsonPoster poster;
     private final Semaphore permits = new Semaphore(MAX_CONCURRENT_INQUIRIES);
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-peer-"));
@@ -49,7 +50,7 @@ public final class PeerClient implements PeerInquirer, AutoCloseable {
      */
     public PeerClient(@Nullable PeerSecret secret, Tls tls, Duration connectTimeout, Duration requestTimeout) {
         this.secret = secret;
-        this.post = new JsonPoster(tls, connectTimeout, requestTimeout);
+        this.poster = new JsonPoster(tls, connectTimeout, requestTimeout);
     }
 
     @Override
@@ -68,9 +69,10 @@ public final class PeerClient implements PeerInquirer, AutoCloseable {
 
     private void send(Member peer, Message.Inquire inquiry, Consumer<Reply.StateReported> onReply) {
         try {
+            // The second argument, the current time, matters only for a PREPARE.
             MessageBatch request = new MessageBatch(List.of(MessageForm.of(inquiry, 0)), List.of());
             Map<String, String> headers = secret == null ? Map.of() : secret.headersFor(peer.endpoint());
-            ReplyBatch response = post.send(URI.create(peer.endpoint()), headers, request, ReplyBatch.class);
+            ReplyBatch response = poster.send(URI.create(peer.endpoint()), headers, request, ReplyBatch.class);
             for (ReplyForm form : Objects.requireNonNullElse(response.replies(), List.<ReplyForm>of())) {
                 form.toReply().ifPresent(reply -> {
                     boolean matches = reply.transaction().equals(inquiry.transaction())
@@ -99,6 +101,6 @@ public final class PeerClient implements PeerInquirer, AutoCloseable {
     @Override
     public void close() {
         threads.close();
-        post.close();
+        poster.close();
     }
 }

@@ -37,8 +37,8 @@ public enum KnownCaller {
     JDBI(Reach.NEAR, inClass("org.jdbi.v3.core.Jdbi", "org.jdbi.core.Jdbi")),
 
     /**
-     * A library runs a statement and never commits. A transaction manager, and code that commits by itself, obtain
-     * their connections directly.
+     * A library borrows a connection to run a statement, and will not commit it. This does not match a transaction
+     * manager or code that commits by itself, because they obtain their connections directly.
      */
     STATEMENT_TEMPLATE(
             Reach.ALL,
@@ -48,8 +48,8 @@ public enum KnownCaller {
                     "org\\.jooq\\.impl\\.AbstractQuery\\(")),
 
     /**
-     * Hibernate flushes a change, or the SDK runs its own statement. The current key of a routing data source applies to
-     * neither.
+     * Hibernate flushes a change, or the SDK runs its own statement. The current key of a routing data source applies
+     * to neither.
      */
     UNROUTED_WORK(
             Reach.ALL, inClass("org.hibernate.event.internal.AbstractFlushingEventListener", Sql.class.getName()));
@@ -106,7 +106,7 @@ public enum KnownCaller {
         return frame -> classes.contains(frame.getClassName());
     }
 
-    /** Matches a frame whose class name and method descriptor, as in {@code a.B(I)V}, begin with one of the patterns. */
+    /** Matches a frame whose class name and method descriptor, as in {@code a.B(I)V}, begin with any given pattern. */
     private static Predicate<StackFrame> withSignature(String... patterns) {
         Pattern pattern = Pattern.compile(String.join("|", patterns));
         return frame ->

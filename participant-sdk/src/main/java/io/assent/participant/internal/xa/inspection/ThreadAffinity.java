@@ -17,12 +17,18 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.util.ClassUtils;
 
 /**
- * Recognizes code that expects a transaction to complete on its own thread, before its method returns. In a called
- * service, it completes after the response. A callback then cannot release the request thread's lock or clear its
- * {@code ThreadLocal}, and a caller's lock does not last until the commit.
+ * Recognizes code that expects a transaction to complete on the current thread, before the transactional method
+ * returns. In a called service, the transaction completes later, after the response and on another thread. That breaks
+ * two kinds of code:
  *
- * <p>Java cannot list the locks and values of a thread at an acceptable cost, so this class reads bytecode. An
- * instance is one scan, which collects the uses of locks and {@code ThreadLocal}s in a method and those that it calls.
+ * <ul>
+ *   <li>A {@link TransactionSynchronization} callback cannot release a lock of the request's thread, or clear its
+ *       {@code ThreadLocal}.
+ *   <li>A method that holds a lock around the transactional method releases that lock before the commit.
+ * </ul>
+ *
+ * <p>Java cannot list the locks and values of a thread at an acceptable cost, so this class reads bytecode. An instance
+ * is one scan, which collects the uses of locks and {@code ThreadLocal}s in a method and in the methods that it calls.
  */
 public final class ThreadAffinity {
 
@@ -33,6 +39,7 @@ public final class ThreadAffinity {
     private static final Pattern NOT_FOLLOWED =
             Pattern.compile("(java|javax|jakarta|kotlin|org/springframework(?!/integration)|org/slf4j)/");
 
+    /** The result of {@link #findInCallback} for each callback class. */
     private static final ClassValue<Optional<String>> FINDINGS = new ClassValue<>() {
         @Override
         protected Optional<String> computeValue(Class<?> type) {
@@ -70,13 +77,16 @@ public final class ThreadAffinity {
                         + " SELECT ... FOR UPDATE or use a Semaphore.");
     }
 
-    /** Returns a caller within this request that takes a lock or a monitor, and so probably holds it now. */
+    /**
+     * Returns the innermost stack frame of this request whose method uses a lock or a monitor, and so probably holds it
+     * now.
+     */
     static Optional<String> findLockingCaller() {
-        return KnownCaller.find(KnownCaller.Reach.REQUEST, ThreadAffinity::holdsLock)
+        return KnownCaller.find(KnownCaller.Reach.REQUEST, ThreadAffinity::appearsToHoldLock)
                 .map(Object::toString);
     }
 
-    private static boolean holdsLock(StackWalker.StackFrame frame) {
+    private static boolean appearsToHoldLock(StackWalker.StackFrame frame) {
         ThreadAffinity scanner = new ThreadAffinity(frame.getDeclaringClass());
         scanner.scan(
                 Type.getInternalName(frame.getDeclaringClass()),
@@ -86,7 +96,10 @@ public final class ThreadAffinity {
         return scanner.uses.contains(Use.UNLOCK) || scanner.uses.contains(Use.MONITOR);
     }
 
-    /** Returns what the callback undoes without having done it itself, so that it depends on the request's thread. */
+    /**
+     * Describes how the callback depends on the request's thread, or returns empty. A callback depends on that thread
+     * if it releases a lock without acquiring one, or clears a {@code ThreadLocal} without setting one.
+     */
     private Optional<String> findInCallback() {
         for (Method method : List.of(
                 ClassUtils.getMethod(origin, "afterCommit"),
@@ -109,6 +122,7 @@ public final class ThreadAffinity {
      *
      * @param owner the internal name of the method's class, such as {@code com/example/Order}
      * @param signature the method's name and descriptor, such as {@code afterCompletion(I)V}
+     * @param callsToFollow how many levels of calls to scan below this method
      */
     private void scan(String owner, String signature, int callsToFollow) {
         if (callsToFollow < 0 || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {

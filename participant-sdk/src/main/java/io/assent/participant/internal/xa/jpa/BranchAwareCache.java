@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hibernate's second-level and query caches, for a session factory whose transactions may be units of work.
  *
- * <p>Hibernate takes the end of a unit for a commit, and would then publish the unit's values and release its soft
- * locks. This class decorates each access to the cache, so that three rules hold:
+ * <p>Hibernate treats the end of a unit as a commit, although the branch is still uncommitted. It would then put the
+ * unit's values into the cache and release its soft locks. This class decorates each access to the cache, so that three
+ * rules hold:
  *
  * <ul>
  *   <li>A thread that can see a branch's rows puts nothing into the cache.

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last saved state of one collection property of an entity in {@link EntitySnapshots}.
  *
- * <p>Hibernate's own collection remembers the elements with which it was loaded. This record copies the elements only if
- * they differed from those when the entity was saved.
+ * <p>Hibernate's own collection remembers the elements with which it was loaded. This record copies the elements only
+ * if they differed from those when the entity was saved.
  *
  * @param instance the collection that the entity held
  * @param saved the elements that were saved, or null if no change to the collection has been saved
@@ -56,6 +56,8 @@ record CollectionSnapshot(
             // The other side owns the collection. Only an element that was never saved would be lost.
             return hasUnsavedElement(loaded, elements, isUnknown);
         }
+        // The elements must equal the saved ones. If none were saved, the value counts as changed, unless the property
+        // was and still is null.
         boolean isStillNull = current == null && instance == null;
         return !areSame(elements, saved, persister) && !isStillNull;
     }
@@ -105,7 +107,10 @@ record CollectionSnapshot(
                 : elements(value);
     }
 
-    /** Compares embeddables by their values and in any order, and all other elements as lists. */
+    /**
+     * Compares embeddables by their values and in any order, and all other elements as lists. Returns false if {@code
+     * saved} is null.
+     */
     private static boolean areSame(List<Object> current, @Nullable List<Object> saved, CollectionPersister collection) {
         Type type = elementType(collection);
         if (saved == null || !type.isComponentType()) {

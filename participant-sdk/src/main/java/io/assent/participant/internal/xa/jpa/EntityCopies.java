@@ -16,12 +16,15 @@ import org.jspecify.annotations.Nullable;
  * Tracks the instances that stand for the same row in one {@code @DistributedTransactional} method. Each local
  * transaction there has its own session and its own instances, so a change to one leaves the others out of date.
  *
- * <p>Each row counts its updates, and each instance remembers the count that it has seen. An instance is out of date if
- * its row has a later update.
+ * <p>This class numbers the updates of each row, and remembers for each instance how many of them its state includes.
+ * An update affects one <i>part</i> of an entity: either its columns or one of its collections. A part of an instance
+ * is out of date if the last update of that part has a higher number.
  */
 final class EntityCopies {
 
-    /** The part of an entity that is not in a collection. */
+    /**
+     * The name of the part that consists of everything but the collections. A collection's name is its Hibernate role.
+     */
     static final String COLUMNS = "";
 
     private static final class Row {
@@ -100,7 +103,10 @@ final class EntityCopies {
         return rowOf(entity).filter(row -> row.updates > 0).isPresent();
     }
 
-    /** Updates the request's session after the method: reloads the entities of updated rows, and detaches deleted ones. */
+    /**
+     * Updates the session of the HTTP request, which outlives the {@code @DistributedTransactional} method. It reloads
+     * the entities whose rows the method has updated, and detaches those whose rows the method has deleted.
+     */
     void refresh(SessionImplementor session) {
         for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
             Object entity = managed.getKey();

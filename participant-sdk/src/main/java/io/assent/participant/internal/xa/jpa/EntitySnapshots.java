@@ -20,27 +20,31 @@ import org.jspecify.annotations.Nullable;
  * The last saved state of the entities that one {@code @DistributedTransactional} method has seen. Each local
  * transaction in such a method has its own session, so Hibernate does not notice a change made between them.
  *
+ * <p>An entity is <i>known</i> once a session has loaded or saved it. It is <i>watched</i> while it has a snapshot.
+ *
  * <p>{@link SnapshotListeners} report each load, write and merge. The snapshots answer two questions. At a merge: would
- * the entity overwrite a newer state of its row? At the method's end: does an entity have a change that was never saved?
+ * the entity overwrite a newer state of its row? At the method's end: does an entity have an unsaved change?
  */
 final class EntitySnapshots {
 
     /** Entities beyond this number are not watched, so that a batch job's memory stays bounded. */
     static final int LIMIT = 10_000;
 
-    /** The values of an entity's properties. That of a collection is a {@link CollectionSnapshot}. */
+    /** The values of an entity's properties. A collection is stored as a {@link CollectionSnapshot}. */
     private record Snapshot(EntityPersister persister, List<@Nullable Object> values) {}
 
     /** The entities that a session has loaded or saved during the method. */
     private final Set<Object> known = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** The known entities whose changes matter. The others are immutable, deleted, evicted, or were new when merged. */
+    /** The watched entities. The other known ones are immutable, deleted, evicted, or were new when merged. */
     private final IdentityHashMap<Object, Snapshot> snapshots = new IdentityHashMap<>();
 
     /** The watched entities that the application has saved with a merge. */
     private final Set<Object> everMerged = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private final EntityCopies copies = new EntityCopies();
+
+    /** The session factory that was last passed to {@link #ignore}, or null. */
     private @Nullable Object ignoredFactory;
 
     EntityCopies copies() {
@@ -126,7 +130,10 @@ final class EntitySnapshots {
         return false;
     }
 
-    /** The inverse side of an association writes nothing, unless it deletes the elements that it lacks. */
+    /**
+     * Returns whether saving the collection's owner also writes the collection. The inverse side of an association
+     * writes nothing, unless orphan removal deletes the elements that it lacks.
+     */
     private static boolean isWrittenWithOwner(CollectionPersister collection) {
         return !collection.isInverse() || collection.hasOrphanDelete();
     }
@@ -136,12 +143,12 @@ final class EntitySnapshots {
      *
      * @param stored the current state of the row, or null if it is unknown
      */
-    boolean onlyReverts(Object entity, @Nullable Object @Nullable [] stored) {
+    boolean savingWouldRevertRow(Object entity, @Nullable Object @Nullable [] stored) {
         Snapshot snapshot = snapshots.get(entity);
         if (snapshot == null || stored == null) {
             return false;
         }
-        // A merge renews the snapshot, so an entity that was merged before can match it although it was modified.
+        // A merge renews the snapshot. After a merge, even a modified entity can therefore equal its snapshot.
         boolean unmodified = !everMerged.contains(entity) && changedProperty(entity, snapshot) == null;
         return unmodified && rowDiffersFrom(snapshot, stored);
     }
@@ -167,24 +174,24 @@ final class EntitySnapshots {
 
     /** Returns whether the session has another instance of the entity's row, with a change that is not flushed yet. */
     boolean hasModifiedCopy(Object entity, SessionImplementor session) {
-        Snapshot own = snapshots.get(entity);
-        if (own == null) {
+        Snapshot snapshot = snapshots.get(entity);
+        if (snapshot == null) {
             return false;
         }
-        Object id = own.persister().getIdentifierMapping().getIdentifier(entity);
+        Object id = snapshot.persister().getIdentifierMapping().getIdentifier(entity);
         if (id == null) {
             return false;
         }
-        Object managed = session.getPersistenceContext().getEntity(session.generateEntityKey(id, own.persister()));
-        Snapshot loaded = snapshots.get(managed);
-        if (managed == entity || loaded == null) {
+        Object managed = session.getPersistenceContext().getEntity(session.generateEntityKey(id, snapshot.persister()));
+        Snapshot managedSnapshot = snapshots.get(managed);
+        if (managed == entity || managedSnapshot == null) {
             return false;
         }
         boolean changesCameFromEntity = copies.isMergedFrom(managed, entity);
-        return !changesCameFromEntity && changedProperty(managed, loaded) != null;
+        return !changesCameFromEntity && changedProperty(managed, managedSnapshot) != null;
     }
 
-    /** Returns whether an entity of the session has been saved, or its row has been changed through another instance. */
+    /** Returns whether the session has an entity that was saved with a merge, or whose row has been updated. */
     boolean affects(SessionImplementor session) {
         return Arrays.stream(session.getPersistenceContext().reentrantSafeEntityEntries())
                 .map(Map.Entry::getKey)
@@ -203,7 +210,10 @@ final class EntitySnapshots {
         }
     }
 
-    /** Stops watching an entity, but records it as known, so that it does not count as an unsaved element. */
+    /**
+     * Stops watching an entity, but records it as known. An unknown entity that has been added to a collection would be
+     * reported as never saved.
+     */
     void release(Object entity) {
         snapshots.remove(entity);
         if (known.size() < LIMIT) {
@@ -239,7 +249,10 @@ final class EntitySnapshots {
         return null;
     }
 
-    /** Returns whether Hibernate would store the application's value of the property. It sets the version itself. */
+    /**
+     * Returns whether Hibernate would store the application's value of the property. That excludes the version
+     * property, which Hibernate sets itself.
+     */
     private static boolean isSetByApplication(EntityPersister persister, int property) {
         return persister.getPropertyUpdateability()[property]
                 && !(persister.isVersioned() && property == persister.getVersionPropertyIndex());

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class GuardedAccess<T extends CachedDomainDataAccess> implements CachedDomainDataAccess {
 
-    /** Identifies one entry among a branch's changes. The target itself stands for all of its entries. */
+    /**
+     * Identifies one cache entry among a branch's changes. A change of all entries is recorded with {@code target}
+     * itself as the identifier, instead of an {@code Entry}.
+     */
     private record Entry(CachedDomainDataAccess target, Object key) {}
 
     final T target;
@@ -51,7 +54,12 @@ abstract class GuardedAccess<T extends CachedDomainDataAccess> implements Cached
         return guard.defer(() -> target.unlockItem(session, key, lock));
     }
 
-    /** Another request can cache the old value again until the branch commits, so the removal is then repeated. */
+    /**
+     * Runs a removal now and, if this thread writes in a branch, again at the outcome. Until the branch commits,
+     * another request can cache the old value again.
+     *
+     * @param part an {@link Entry}, or {@code target} for all entries
+     */
     private void removeNowAndAtOutcome(Object part, Runnable removal) {
         guard.recordChange(part);
         guard.defer(removal);

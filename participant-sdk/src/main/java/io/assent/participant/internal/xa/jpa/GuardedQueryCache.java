@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * a query reads.
  *
  * <p>Hibernate hides the results for a changed table by giving the table a timestamp in the future. That is not enough
- * for a branch, because the time passes, and any other commit to the table replaces the timestamp. The branch would then
- * read a result that lacks its changes, so {@code get} also checks the spaces that the branch has changed.
+ * for a branch: the branch can stay open beyond that time, and any other commit to the table replaces the timestamp.
+ * The branch would then read a result that lacks its changes, so {@code get} reports a miss if the branch has changed
+ * one of the query's spaces.
  */
 record GuardedQueryCache(QueryResultsCache target, CacheGuard guard) implements QueryResultsCache {
 
@@ -58,6 +59,7 @@ record GuardedQueryCache(QueryResultsCache target, CacheGuard guard) implements 
 
         @Override
         public void invalidate(String[] spaces, SharedSessionContractImplementor session) {
+            // In a branch, the guard defers the invalidation until the outcome. Without spaces, nothing needs to wait.
             if (spaces.length == 0 || !guard.defer(() -> target.invalidate(spaces, session))) {
                 target.invalidate(spaces, session);
             }

@@ -26,10 +26,13 @@ import org.springframework.transaction.support.TransactionSynchronization;
  *
  * <p>{@link #watchEntities} finds changes to entities that no session would flush. It binds {@link EntitySnapshots} to
  * the thread, which {@link SnapshotListeners} keep up to date.
+ *
+ * <p>The <i>request's session</i> is one that was open before the transaction and outlives it, as with Open Session in
+ * View.
  */
 public final class HibernateSupport implements OrmSupport {
 
-    /** The number of entities up to which a session is reloaded, which takes one query for each. */
+    /** The most entities that {@link #refresh} reloads, with one query each. A larger session is cleared instead. */
     private static final int MAX_REFRESHED = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(HibernateSupport.class);
@@ -39,7 +42,7 @@ public final class HibernateSupport implements OrmSupport {
 
     private final UnitOfWorkTracker units;
 
-    /** Whether {@link #listenTo} has been called. The application can switch the check of entities off. */
+    /** Whether {@link #listenTo} has been called. It is never called if the check for unsaved entities is disabled. */
     private volatile boolean listening;
 
     public HibernateSupport(UnitOfWorkTracker units) {
@@ -112,6 +115,7 @@ public final class HibernateSupport implements OrmSupport {
     }
 
     private static void clearSessionUnlessCommitted(SessionImplementor session, TransactionContext context) {
+        // Only the initiating service can register a callback on the context.
         if (context.isInitiated()) {
             context.registerSynchronization(new TransactionSynchronization() {
                 @Override
@@ -230,7 +234,10 @@ public final class HibernateSupport implements OrmSupport {
         }
     }
 
-    /** The request continues with its own entities, and would otherwise read and save their earlier state. */
+    /**
+     * Reloads the request's entities whose rows the transaction has updated. The rest of the request would otherwise
+     * read and save their earlier state.
+     */
     private static void refreshOutdated(SessionImplementor session, EntityCopies copies, TransactionContext context) {
         try {
             copies.refresh(session);

@@ -29,8 +29,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * Delays Hibernate's post-commit listeners until the outcome of the distributed transaction is known. Hibernate would
  * call them at the end of a unit of work, although the branch can still roll back.
  *
- * <p>The listeners of each kind of event are replaced by one that calls them. As in Hibernate, a listener without a
- * method for failures is called after either outcome.
+ * <p>The listeners of each kind of event are replaced by a single listener that delegates to them. As in Hibernate, a
+ * listener without a method such as {@code onPostInsertCommitFailed} receives its ordinary call after either outcome.
  */
 public final class PostCommitListeners {
 
@@ -49,6 +49,7 @@ public final class PostCommitListeners {
 
     private static <T> void replace(EventListenerGroup<T> group, Function<List<T>, T> replacement) {
         List<T> originals = new ArrayList<>();
+        // This calls no listener. The list takes the place of the event, and collects the listeners.
         group.fireEventOnEachListener(originals, (listener, list) -> list.add(listener));
         if (!originals.isEmpty()) {
             group.clearListeners();
@@ -56,7 +57,10 @@ public final class PostCommitListeners {
         }
     }
 
-    /** Runs one of the actions at the outcome if this thread is in a unit of work, and otherwise the first one now. */
+    /**
+     * In a unit of work, runs {@code committed} or {@code failed} once the outcome is known. Outside a unit, the commit
+     * that Hibernate reports is final, so {@code committed} runs immediately.
+     */
     private static void atOutcome(UnitOfWorkTracker units, Runnable committed, Runnable failed) {
         if (units.position() != WorkPosition.IN_UNIT) {
             committed.run();

@@ -30,7 +30,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
 final class SnapshotListeners {
 
     private final UnitOfWorkTracker units;
-    private final Supplier<@Nullable EntitySnapshots> watched;
+    private final Supplier<@Nullable EntitySnapshots> threadSnapshots;
 
     /**
      * Creates the listeners.
@@ -39,7 +39,7 @@ final class SnapshotListeners {
      */
     SnapshotListeners(UnitOfWorkTracker units, Supplier<@Nullable EntitySnapshots> watched) {
         this.units = units;
-        this.watched = watched;
+        this.threadSnapshots = watched;
     }
 
     void registerWith(SessionFactoryImplementor factory) {
@@ -59,16 +59,19 @@ final class SnapshotListeners {
                 event -> ifWatched(event, SnapshotListeners::afterMerge));
     }
 
-    /** Records the entity's current state. An entity that only independent work has seen is not watched. */
+    /**
+     * Records the entity's current state. Work that {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has made independent
+     * records only entities that the snapshots already know.
+     */
     private void record(Object entity, EntityPersister persister) {
-        EntitySnapshots snapshots = watched.get();
+        EntitySnapshots snapshots = threadSnapshots.get();
         if (snapshots != null && (snapshots.contains(entity) || !units.isDeclaredIndependent())) {
             snapshots.record(entity, persister, persister.getValues(entity));
         }
     }
 
     private void release(Object entity) {
-        EntitySnapshots snapshots = watched.get();
+        EntitySnapshots snapshots = threadSnapshots.get();
         if (snapshots != null && Hibernate.isInitialized(entity)) {
             snapshots.release(Hibernate.unproxy(entity));
         }
@@ -83,17 +86,20 @@ final class SnapshotListeners {
     }
 
     private Optional<EntityCopies> copies() {
-        return Optional.ofNullable(watched.get()).map(EntitySnapshots::copies);
+        return Optional.ofNullable(threadSnapshots.get()).map(EntitySnapshots::copies);
     }
 
     private void ifWatched(MergeEvent event, BiConsumer<EntitySnapshots, MergeEvent> listener) {
-        EntitySnapshots snapshots = watched.get();
+        EntitySnapshots snapshots = threadSnapshots.get();
         if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
             listener.accept(snapshots, event);
         }
     }
 
-    /** The merge is about to overwrite the session's own instance of the row, which may have a change to flush. */
+    /**
+     * Rejects the merge if the session has its own instance of the row with an unflushed change that did not come from
+     * the merged entity. The merge would overwrite that change.
+     */
     private static void beforeMerge(EntitySnapshots snapshots, MergeEvent event) {
         Object detached = Hibernate.unproxy(event.getOriginal());
         if (snapshots.hasModifiedCopy(detached, event.getSession())) {
@@ -101,7 +107,10 @@ final class SnapshotListeners {
         }
     }
 
-    /** The merge has loaded the row's current state, and will save that of the detached entity. */
+    /**
+     * Rejects the merge if the detached entity would overwrite a newer state of its row, and otherwise records it as
+     * saved. At this point, the merge has loaded the row's current state, which the next flush would replace.
+     */
     private static void afterMerge(EntitySnapshots snapshots, MergeEvent event) {
         Object detached = Hibernate.unproxy(event.getOriginal());
         Object managed = Hibernate.unproxy(event.getResult());
@@ -109,7 +118,8 @@ final class SnapshotListeners {
         if (snapshots.isOutdated(detached)) {
             throw overwriteError(detached);
         }
-        if (entry != null && managed != detached && snapshots.onlyReverts(detached, entry.getLoadedState())) {
+        // Saving an unmodified entity could also undo a change that no listener has seen, such as a bulk update.
+        if (entry != null && managed != detached && snapshots.savingWouldRevertRow(detached, entry.getLoadedState())) {
             throw overwriteError(detached);
         }
         snapshots.merged(detached, managed);

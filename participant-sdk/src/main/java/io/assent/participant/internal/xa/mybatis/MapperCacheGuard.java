@@ -17,8 +17,8 @@ import org.apache.ibatis.session.RowBounds;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Rejects MyBatis's mapper caches. MyBatis fills them when a unit of work ends, before the outcome is known, so later
- * transactions would build on aborted or obsolete values.
+ * Rejects MyBatis's mapper caches, which are its second-level caches. MyBatis fills them when a unit of work ends,
+ * before the outcome is known, so later transactions would build on aborted or obsolete values.
  *
  * <p>A session's local cache is allowed. In a distributed transaction, it is cleared before each statement that runs
  * without a Spring transaction, because it could be stale.

@@ -53,7 +53,11 @@ final class BranchFactReader {
         }
     }
 
-    /** Reads the state of a branch that is not listed as prepared, or UNREADABLE while it still locks its row's key. */
+    /**
+     * Reads the state of a branch that the database does not list as prepared, provided that the branch has ended.
+     * MariaDB can omit a branch from that list although the branch still locks the key of its branch row. The result is
+     * then {@link Facts#UNREADABLE}.
+     */
     FactsRead readIfEnded() {
         try {
             if (database.records().hasEnded(transaction)) {
@@ -85,7 +89,8 @@ final class BranchFactReader {
                 return storedState(
                         row.get() == RecordedOutcome.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, preCommitRecord);
             }
-            // The row may have been deleted as expired. Its horizon is stored before that, so it must be read last.
+            // The row may have been deleted as expired. The horizon is stored before that deletion, so reading the
+            // horizon after the row ensures that a deleted row is reported as FORGOTTEN rather than NONE.
             return storedState(
                     database.records().isForgotten(transaction) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
         } catch (SQLException | RuntimeException e) {
@@ -98,9 +103,12 @@ final class BranchFactReader {
     /**
      * Returns the state of a branch that is listed as prepared, once a failover cannot lose that state.
      *
-     * <p>A pre-commit record always needs a wait, because this class does not know whether its write was confirmed. A
-     * prepare of another process needs none. Only the instance that has prepared a branch votes YES for it, and a
-     * Node.js or Python client reports its call only after a confirmed prepare.
+     * <p>A pre-commit record always needs a wait for the standby, because this class does not know whether the record's
+     * write was confirmed.
+     *
+     * <p>A prepare by another process needs no wait, because no vote relies on this read alone. An SDK instance votes
+     * YES only for a branch that it has prepared itself. The resolver votes for the branch of a Node.js or Python
+     * client, but that client reports its call only after a confirmed prepare.
      */
     private FactsRead confirmedPreparedState(Optional<List<Member>> preCommitRecord) throws SQLException {
         boolean preCommitted = preCommitRecord.isPresent();
@@ -108,7 +116,7 @@ final class BranchFactReader {
         return storedState(preCommitted ? Facts.PRE_COMMITTED : Facts.PREPARED, preCommitRecord);
     }
 
-    /** The wait covers all earlier writes, and so confirms the prepare too. */
+    /** Waits for the standby if a write is unconfirmed. That covers all earlier writes, including the prepare. */
     private void awaitReplicationIf(boolean unconfirmed) throws SQLException {
         if (unconfirmed) {
             database.records().awaitReplication(transaction);

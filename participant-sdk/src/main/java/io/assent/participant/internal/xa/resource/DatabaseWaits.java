@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DatabaseWaits implements WaitSource {
 
-    /** The age at which a branch is worth a query. */
+    /** The age at which a branch counts as <i>slow</i>. {@link #observe} runs no query until a branch is slow. */
     private static final long SLOW_MILLIS = 100;
 
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
@@ -74,7 +74,7 @@ public final class DatabaseWaits implements WaitSource {
     /**
      * The blocker at the end of a chain of waits.
      *
-     * @param prepared its transaction if the database reports it as a prepared branch
+     * @param prepared the blocker's transaction if the database reports the blocker as a prepared branch, or else null
      */
     private record Head(String session, @Nullable TransactionId prepared) {
 
@@ -195,8 +195,8 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /**
-     * Reports the branches that wait for a connection. Any branch that releases one ends such a wait, so nothing is
-     * reported unless all branches with a connection are slow.
+     * Reports the branches that wait for a connection, as waiting for all branches that have one. Any of those ends the
+     * wait when it releases its connection, so nothing is reported unless all of them are slow.
      */
     private List<Observation> connectionWaits(BranchAdmission admission, Set<BranchPermit> withConnection) {
         if (!withConnection.stream().allMatch(DatabaseWaits::isSlow)) {
@@ -211,8 +211,8 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /**
-     * Reports a branch that waits for nothing. An instance whose branch it blocks knows only its session, so this
-     * report supplies its transaction.
+     * Reports a branch that waits for nothing, but blocks a session that may be another instance's branch. That
+     * instance knows only the blocker's session, so this report supplies the blocker's transaction.
      */
     private Observation onlyBlocksOthers(Sample sample) {
         return observation(sample, /* resource= */ null, Blockers.NONE);
@@ -232,8 +232,9 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /**
-     * Interrupts the victim's wait in this process, and then cancels its statement at the server if it still runs.
-     * The second step needs a session that is certainly the victim's, or it could cancel the statement of another.
+     * Interrupts the victim's wait in this process, and then cancels its statement at the server if it still runs. The
+     * statement is cancelled only if the session is confirmed to be the victim's, because the server could otherwise
+     * cancel an unrelated statement.
      */
     private void cancel(Sample victim, AbortReason reason) {
         BranchPermit permit = victim.permit();

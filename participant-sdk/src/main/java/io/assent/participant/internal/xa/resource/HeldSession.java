@@ -25,9 +25,9 @@ final class HeldSession {
         /** The session's statements belong to the branch. */
         ACTIVE,
         /**
-         * XA end has been called, which only H2 allows twice. The session stays until the branch is prepared, or until
-         * it is decided if the engine requires that, and after a failure until {@link XaBranch#readFacts} or a
-         * rollback.
+         * XA end has been called, and must not be repeated, because only H2 allows a second call. The session is kept
+         * until the branch is prepared, or until the decision on an engine that needs the session for that long. After
+         * a failure, it is kept until {@link XaBranch#readFacts} or a rollback.
          */
         ENDED
     }
@@ -64,7 +64,10 @@ final class HeldSession {
         return borrowed;
     }
 
-    /** Returns the session for a running unit, whose branch the deadline may have ended. */
+    /**
+     * Returns the session, or throws if there is none, as when the deadline has rolled back the branch of a running
+     * unit.
+     */
     BorrowedSession require() throws SQLException {
         BorrowedSession held = borrowed;
         if (held == null) {
@@ -77,7 +80,10 @@ final class HeldSession {
         return state == State.ACTIVE;
     }
 
-    /** Returns whether the session has inserted or deferred the branch row. Only read-only work can lack it. */
+    /**
+     * Returns whether the session has inserted the branch row, or has deferred the insert until the prepare at the
+     * latest (rule P3). Only a branch whose work is declared read-only may continue without the row.
+     */
     boolean hasBranchRow() {
         return hasBranchRow;
     }

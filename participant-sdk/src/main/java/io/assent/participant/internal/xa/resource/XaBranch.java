@@ -36,15 +36,17 @@ import org.springframework.transaction.annotation.Isolation;
  * Performs the database operations of one branch as an XA transaction: begin, prepare, commit and rollback.
  *
  * <p>This object knows only the {@linkplain HeldSession session that it holds}. The branch's own state is in the
- * database, because it may have been prepared elsewhere or before a restart. Without a session, the branch is completed
- * on a spare one.
+ * database, because the branch may have been prepared elsewhere or before a restart. If this object holds no session,
+ * it completes the branch on one of the pool's spare sessions.
  *
- * <p>Before a branch writes, it inserts its <i>branch row</i>. The row's key keeps a second opening of the branch out.
- * If the row has vanished before the prepare, the database has rolled back work. If it is visible to others, the branch
- * has committed.
+ * <p>Before a branch writes, it inserts its <i>branch row</i>, which serves three purposes. The row's key prevents the
+ * same branch from being opened twice. If the row has vanished before the prepare, the database has rolled back work.
+ * If the row is visible to other sessions, the branch has committed. Where the insert would take the branch's snapshot
+ * too early, the session <i>defers</i> it, at the latest until the prepare (rule P3).
  *
- * <p>If prepared branches outlive their connection, a session that has failed is closed before the stored state is
- * read. It can then have no further effect, and another session can complete the branch.
+ * <p>If the database keeps prepared branches after their connection has closed, a session that has failed is closed
+ * before the stored state is read. That session can then no longer change the state, and another session can complete
+ * the branch.
  */
 final class XaBranch implements ResourceBranch {
 
@@ -55,11 +57,15 @@ final class XaBranch implements ResourceBranch {
     private final BranchFactReader factReader;
     private final HeldSession heldSession;
 
-    /** Lets the session change the branch's isolation level before its first use, which needs a new transaction. */
+    /**
+     * Changes the branch's isolation level by restarting its XA transaction. The session's {@link IsolationControl}
+     * calls this only before the application first uses the transaction.
+     */
     private final IsolationControl.Restart restarter = this::restartAt;
 
     /**
-     * Why the latest operation has failed. It is only reported by {@link #objection()}, and never affects an operation.
+     * Why the latest operation has failed, or null. It is only reported by {@link #objection()}, and never affects an
+     * operation.
      */
     private @Nullable String objection;
 
@@ -83,12 +89,12 @@ final class XaBranch implements ResourceBranch {
         heldSession.useSdkTimeout();
         Optional<Obstacle> obstacle = insertRow(opening);
         unitDeadline = opening.until();
-        prepareSessionForUnit(opening);
+        configureSessionForUnit(opening);
         return obstacle;
     }
 
-    /** Lets the unit's statements wait until its deadline, and starts to control a new branch's isolation level. */
-    private void prepareSessionForUnit(Opening opening) {
+    /** Lets the unit's statements wait until its deadline, and allows a new branch to change its isolation level. */
+    private void configureSessionForUnit(Opening opening) {
         BorrowedSession held = heldSession.current();
         if (held == null) {
             return; // A failed insert or the deadline has rolled the branch back.
@@ -96,14 +102,14 @@ final class XaBranch implements ResourceBranch {
         held.session().networkTimeout().allowUntil(unitDeadline);
         boolean isNewBranch = opening.open();
         if (isNewBranch) {
-            boolean declared = opening.isolation() != Isolation.DEFAULT;
-            held.session().isolationControl().begin(restarter, declared);
+            boolean declaresIsolation = opening.isolation() != Isolation.DEFAULT;
+            held.session().isolationControl().begin(restarter, declaresIsolation);
         }
     }
 
     /** Inserts the branch row if that is needed and missing. A new branch that cannot insert it is rolled back. */
     private Optional<Obstacle> insertRow(Opening opening) {
-        // Read-only work needs no row, provided that the database can tell at the end that it has written nothing.
+        // Read-only work needs no row, provided that the database can later confirm that the branch has no changes.
         boolean needsRow = opening.insertRow() || !database.dialect().knowsUncommittedChanges();
         if (!needsRow || heldSession.hasBranchRow()) {
             return Optional.empty();
@@ -178,8 +184,8 @@ final class XaBranch implements ResourceBranch {
 
     /**
      * Returns why the branch may lack some of its work, or empty if it is intact. An SQL error that the application has
-     * caught may have rolled back the whole transaction, and a YES vote would then lose that work (rule P10). The proof
-     * is the branch row, so this method first inserts a row that has been deferred.
+     * caught may have rolled back the whole transaction, and a YES vote would then lose that work (rule P10). Such a
+     * rollback also removes the branch row, so this method looks for that row, after running any deferred insert.
      */
     private Optional<String> findDamage() {
         heldSession.useSdkTimeout();
@@ -214,8 +220,11 @@ final class XaBranch implements ResourceBranch {
     /**
      * Rolls the branch back, and begins it again with the same XID.
      *
-     * <p>The row's key is free for a moment. If an abort or another instance takes it, the branch fails (rule P3).
-     * Any failure closes the session, so that an application that catches the exception cannot work outside the branch.
+     * <p>The rollback frees the key of the branch row until the row is inserted again. If an abort's tombstone or
+     * another instance takes the key meanwhile, the branch fails (rule P3).
+     *
+     * <p>Any failure closes the session, so that an application that catches the exception cannot work outside the
+     * branch.
      */
     private void restartAt(int isolation) throws SQLException {
         BorrowedSession held = heldSession.require();
@@ -284,7 +293,7 @@ final class XaBranch implements ResourceBranch {
             int result = held.session().prepare(xid, () -> database.records().intactQuery(xid.transaction()));
             if (result != XAResource.XA_OK) {
                 recordPrepareFailure("XA prepare returned " + result, null);
-                return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
+                return PrepareResult.UNKNOWN; // The branch has written its row, so XA_RDONLY cannot be right.
             }
         } catch (XAException e) {
             recordPrepareFailure(XaFailures.describe("XA prepare", e), e);
@@ -297,7 +306,8 @@ final class XaBranch implements ResourceBranch {
     /** Releases the session of the prepared branch, unless the engine needs it until the decision. */
     private void keepOrReleasePrepared(BorrowedSession held) {
         switch (database.dialect().prepared()) {
-            case LOST_WITH_CONNECTION -> held.session().markPrepared(); // Postpones any close, which would roll back.
+            // The mark postpones any close of the session, which would roll the branch back.
+            case LOST_WITH_CONNECTION -> held.session().markPrepared();
             case BOUND_TO_CONNECTION -> {} // No other session can complete the branch while this one is open.
             case FREE -> heldSession.release(held);
         }
@@ -426,8 +436,8 @@ final class XaBranch implements ResourceBranch {
      * Reads the branch's stored state. A session is still held at this point only after a failed prepare or commit.
      *
      * <p>That session could still change the state, so it is closed before the read. On H2, however, closing it would
-     * roll back a prepared branch (rule P8). There it is closed only if a first read shows nothing, or if the
-     * connection is already broken.
+     * roll back a prepared branch (rule P8). There the state is read first, and the session is closed only if the
+     * database has no trace of the branch, or if the connection is already broken.
      */
     @Override
     public FactsRead readFacts() {
@@ -449,8 +459,11 @@ final class XaBranch implements ResourceBranch {
     }
 
     /**
-     * Reads the stored state again, and distrusts a result without any trace. After MariaDB has acknowledged a commit
-     * without executing it, the branch is missing from XA RECOVER, but still locks the key of its row.
+     * Repeats a read that has found no trace of the branch.
+     *
+     * <p>After MariaDB has acknowledged a commit without executing it, the branch is missing from XA RECOVER, but still
+     * locks the key of its row. On such an engine, the branch therefore counts as absent only if that key is free (rule
+     * P4).
      */
     @Override
     public FactsRead readFactsAgain() {
@@ -464,7 +477,11 @@ final class XaBranch implements ResourceBranch {
         return ResourceBranch.super.foundPrepared();
     }
 
-    /** Completes the branch on its own session and releases that, or keeps the session and returns the failure. */
+    /**
+     * Commits or rolls back the branch on its own session, and then releases the session.
+     *
+     * @return empty on success, or else a description of the failure, in which case the session is still held
+     */
     private Optional<String> completeAndRelease(BorrowedSession held, XaCall call) {
         try {
             call.on(held.session().resource());

@@ -117,14 +117,14 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
             throws SQLException, XAException {
         Predicate<Xid> isWanted =
                 xid -> BranchXid.transactionOf(xid, participant).filter(wanted).isPresent();
-        // The dialect may need to check whether a branch that the database still lists has in fact ended.
+        // After a crash, H2 can list a branch that has already ended. The dialect detects that by the branch's row.
         Dialect.Ended hasEnded = xid -> hasCommittedRow(spare.connection(), xid);
         try {
             return dialect.listPrepared(spare.session().resource(), isWanted, hasEnded).stream()
                     .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
                     .collect(Collectors.toSet());
         } catch (RuntimeException e) {
-            // H2 throws this if another application has prepared a transaction whose name is not an XID.
+            // H2 fails in this way if another application has prepared a transaction whose name is not an XID.
             XAException failure = new XAException(XAException.XAER_RMERR);
             failure.initCause(e);
             throw failure;
@@ -132,8 +132,9 @@ public record XaDatabase(String participant, XaPool pool, BranchRecordStore reco
     }
 
     /**
-     * Returns whether the branch has a committed row. The connection has the isolation level of the application's pool,
-     * and READ UNCOMMITTED would also show the row of a branch that is only prepared.
+     * Returns whether the branch has a committed row. The connection has the isolation level of the application's pool.
+     * If that level is READ UNCOMMITTED, this method raises it for the query, which would otherwise also find the row
+     * of a branch that is only prepared.
      */
     private boolean hasCommittedRow(Connection connection, Xid xid) throws SQLException {
         boolean readsUncommitted = connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED;

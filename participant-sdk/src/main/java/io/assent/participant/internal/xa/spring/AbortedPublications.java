@@ -17,8 +17,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Releases the publications of aborted transactions from Spring Modulith's registry. The registry keeps each one in
- * memory until its listener has run, which never happens after a rollback.
+ * Releases the event publications of aborted transactions from the memory of Spring Modulith's registry. For each event
+ * and listener, the registry stores a <i>publication</i> as a database row. It also keeps the publication in memory
+ * until the listener has run, which never happens after a rollback.
  *
  * <p>This advice surrounds {@code EventPublicationRegistry.store}. It ties each stored publication to the transaction
  * whose commit would call the listener: the Spring transaction if there is one, or else the distributed transaction.
@@ -58,7 +59,10 @@ public final class AbortedPublications implements MethodInterceptor {
         return stored;
     }
 
-    /** Returns whether the distributed transaction itself delivers the event, as {@link TransactionalEvents} arranges. */
+    /**
+     * Returns whether this thread runs the initiating method, outside any independent work. {@link TransactionalEvents}
+     * then ties the event's listeners to the distributed transaction.
+     */
     private boolean isInInitiatingMethod(TransactionContext context) {
         return context.isInitiated()
                 && ContextState.of(context).isActiveOnThisThread()
@@ -66,8 +70,8 @@ public final class AbortedPublications implements MethodInterceptor {
     }
 
     /**
-     * Rejects an event in a read-only Spring transaction. That may run outside the branch, where its commit would call
-     * the listener before the outcome is known.
+     * Rejects an event in a read-only Spring transaction. Such a transaction may run outside the branch, so its commit
+     * would call the listener before the outcome of the distributed transaction is known.
      */
     private static void rejectIfReadOnly() {
         if (TransactionSynchronizationManager.isActualTransactionActive()
@@ -93,7 +97,10 @@ public final class AbortedPublications implements MethodInterceptor {
         };
     }
 
-    /** The row never commits, so marking the publication as failed affects only the registry's memory. */
+    /**
+     * Removes the publications from the registry's memory by marking them as failed. This changes nothing in the
+     * database, because their rows never commit.
+     */
     private void release(Collection<?> publications) {
         try {
             for (Object stored : publications) {

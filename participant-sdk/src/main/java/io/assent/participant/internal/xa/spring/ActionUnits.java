@@ -4,7 +4,6 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.branch.LiveBranch;
-import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.Work;
 import java.util.Iterator;
@@ -22,8 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Provides the unit of work in which an action runs. An action is an effect outside the database, such as writing a
- * file, that is confirmed or cancelled according to the outcome of a branch. It therefore needs a branch that can write,
- * and this class rejects callers whose work is not part of one.
+ * file, that is confirmed or cancelled according to the outcome of a branch. It therefore needs a branch that can
+ * write, and this class rejects callers whose work is not part of one.
  */
 public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
 
@@ -32,7 +31,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      * later prove whether it has committed (rule F2).
      *
      * @param participant the ID of the participant in whose branch the unit works
-     * @param isInMainDatabase whether that is the service's main participant
+     * @param isInMainDatabase whether that participant is the service's main participant
      */
     public record WritingUnit(
             TransactionId transaction, String participant, boolean isInMainDatabase, BranchAccess access) {}
@@ -42,7 +41,10 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         return callSuspending(units.all().iterator(), call);
     }
 
-    /** Suspends the Spring transaction of each remaining unit, innermost first, and then the distributed one. */
+    /**
+     * Suspends the Spring transaction of each remaining unit, innermost first. It then suspends the distributed
+     * transaction and makes the call.
+     */
     private @Nullable Object callSuspending(Iterator<UnitOfWork> remaining, Supplier<@Nullable Object> call) {
         if (remaining.hasNext()) {
             PlatformTransactionManager manager = remaining.next().manager();
@@ -63,7 +65,8 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
     }
 
     /**
-     * Runs the work in this thread's unit, or in a new one of the main participant if an initiating method has none.
+     * Runs the work in this thread's unit. If a {@code @DistributedTransactional} method is running outside any unit,
+     * the work runs in a new unit of the main participant.
      *
      * @param action the action's name, for messages
      * @throws IllegalTransactionStateException if the work could not be part of a writing branch
@@ -79,7 +82,10 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         return result;
     }
 
-    /** Forbids the units in other databases to return to their savepoints, because that would not undo the action. */
+    /**
+     * Forbids the units in other databases to roll back to their savepoints, because such a rollback would not undo the
+     * action.
+     */
     private void sealSavepointsOfOtherUnits(String action, WritingUnit writing) {
         for (UnitOfWork other : units.all()) {
             if (other.access() != writing.access()) {
@@ -95,9 +101,9 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      * Runs the work once for each participant that may have changed data in this transaction, or for the main
      * participant if none has. Unlike {@link #inWritingUnit}, this also works in a request outside {@code @Branch}.
      *
-     * <p>Even code under {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} can change a branch. Spring suspends only the
-     * transaction of the manager that the annotation names, so the connections of other databases stay bound to the
-     * thread. Under such an annotation, the work runs only in the changed units of those databases.
+     * <p>Under {@code REQUIRES_NEW} or {@code NOT_SUPPORTED}, the work runs only in those units with changes whose
+     * connection is still bound to the thread. Spring suspends only the transaction of the manager that the annotation
+     * names, so the annotated code can still change the branches in other databases.
      */
     public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
         if (units.position().isSeparate()) {
@@ -151,10 +157,11 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                 .toList();
     }
 
-    /** Ends any completed unit, checks that the thread's work can be part of a branch, and returns its context. */
+    /** Checks that the thread's work can be part of a branch, and returns the thread's transaction context. */
     private TransactionContext prepareThread(String action) {
         TransactionContext context = requireEnteredTransaction(action);
-        units.endCompletedUnit(); // Until it has ended, it determines the thread's position.
+        // A unit can outlast its Spring transaction, and would then give the next check an outdated position.
+        units.endCompletedUnit();
         rejectIfIndependentOrReadOnly(action);
         return context;
     }
@@ -167,7 +174,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                     "outside a distributed transaction",
                     "Run it in a @DistributedTransactional method, or in a @Branch method that one calls.");
         }
-        if (units.entryInto(context) == EntryPoint.NONE) {
+        if (!units.hasEntered(context)) {
             throw rejection(
                     action,
                     "on a thread that has no access to the branch",
@@ -207,8 +214,9 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
     }
 
     /**
-     * Runs the work in a new Spring transaction, which becomes a unit. That commits even if the work throws, because a
-     * rollback would abort the distributed transaction, and the caller may want to handle the exception.
+     * Runs the work in a new Spring transaction, which becomes a unit. The Spring transaction commits even if the work
+     * throws, because a rollback would abort the distributed transaction, and the caller may want to handle the
+     * exception.
      */
     private @Nullable Object inNewUnit(
             String action, XaParticipant participant, Function<WritingUnit, @Nullable Object> work) {

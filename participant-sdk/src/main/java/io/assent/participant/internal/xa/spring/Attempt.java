@@ -13,12 +13,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Undoes the work of one unit by a rollback to a savepoint, so that the branch survives the unit's failure. Two kinds of
- * unit have such a savepoint: a method with a retry annotation, and every unit of an optional call, which is a request
- * whose caller can commit without it.
+ * One run of a unit of work, which can be undone by a rollback to a savepoint, so that the branch survives the unit's
+ * failure. Two kinds of unit have such a savepoint: a method with a retry annotation, and every unit of an optional
+ * call, which is a request whose caller can commit without it.
  *
- * <p>A rollback undoes only this branch's SQL. The attempt therefore watches for the unit's other effects, which are
- * writing calls to services and units in other databases.
+ * <p>A rollback undoes only this branch's SQL. The attempt therefore watches for two other effects of the unit: a
+ * <i>writing call</i>, which is a request that may have changed data in another service, and an overlap with a unit of
+ * another database.
  */
 final class Attempt {
 
@@ -53,7 +54,10 @@ final class Attempt {
         return Optional.ofNullable(calledHost);
     }
 
-    /** Records that the unit's method can change another participant's branch, which a retry would change again. */
+    /**
+     * Records that the unit runs inside or around a unit of another database. That forbids a retry, because the
+     * savepoint does not cover the other database, and the method could change it twice.
+     */
     void recordOverlap() {
         overlapsOtherUnit = true;
     }
@@ -78,53 +82,55 @@ final class Attempt {
     }
 
     /**
-     * Undoes the running unit of an optional call, and returns whether it has. That is too late once a successful
+     * Undoes the running unit of an optional call, and returns whether it has. The unit is not undone once a successful
      * response may have been sent, because the caller would commit in the belief that the work exists.
      */
     boolean undoInOptionalCall(OptionalWork call, OwnMember member, String failure) {
         if (calledHost != null) {
-            call.cannotUndo("it has called " + calledHost);
+            call.reportUndoFailure("it has called " + calledHost);
             return false;
         }
+        // The caller learns of the failure either from an error response or from the deferred abort.
         boolean callerWillKnow = member.deferAbort(failure);
         return callerWillKnow && rollBack();
     }
 
     /**
-     * Lets an optional call undo a unit that has succeeded and is about to end, in case the call fails later.
+     * Registers an action that undoes this unit if the optional call fails later. The unit has succeeded and is about
+     * to end.
      *
-     * @param inLaterUnit reports whether the thread that asks is running a later unit in the branch
+     * @param inLaterUnit reports whether the thread that runs the action is inside a later unit of the branch
      * @return false if the call has already failed
      */
     boolean tryRegisterUndo(
             OptionalWork call, LiveBranch branch, UnitCallbacks callbacks, BooleanSupplier inLaterUnit) {
         int position = branch.endedUnits().kept() + 1; // The branch has not counted this unit yet.
-        boolean writing = branch.work().filter(Work::writing).isPresent();
+        boolean hasBranchRow = branch.work().filter(Work::writing).isPresent();
         return call.addWork(() -> {
             callbacks.markUndone();
-            if (!writing) {
-                // There is no SQL to undo. If a later unit has written, a rollback would remove the branch's row in
-                // assent_branch, which that unit has inserted.
+            if (!hasBranchRow) {
+                // The branch had written nothing when this unit ended, so there is no SQL to undo. If a later unit has
+                // written, a rollback would remove the branch row that the later unit has inserted.
                 return;
             }
             if (inLaterUnit.getAsBoolean()) {
-                call.cannotUndo(
+                call.reportUndoFailure(
                         "a second @Branch method has sent the error response itself. Throw an exception instead");
             } else {
-                undoEndedUnit(branch, position).ifPresent(call::cannotUndo);
+                undoEndedUnit(branch, position).ifPresent(call::reportUndoFailure);
             }
         });
     }
 
     /**
-     * Undoes a unit that has ended. The rollback would also discard all later work, so the unit must still be the latest
-     * one in its branch.
+     * Undoes a unit that has ended. The rollback would also discard all later work, so the unit must still be the
+     * latest one in its branch.
      *
      * @param position the number of units in the branch, up to and including this one
      * @return the obstacle, or empty if the unit has been undone
      */
     private Optional<String> undoEndedUnit(LiveBranch branch, int position) {
-        // The read keeps other requests out of the branch. There is none if the branch no longer has any work.
+        // The BranchRead serves as a lock against other requests. It is null if the branch no longer has any work.
         try (BranchRead read = branch.beginRead(context.deadline()).orElse(null)) {
             if (!branch.endedUnits().retractLatest(position)) {
                 return Optional.of("another call has used the branch since. Make the calls one after the other");

@@ -19,11 +19,14 @@ public interface BranchAccess {
     @Nullable
     String error();
 
-    /** Returns why the work must not commit although its method returned, or null. */
+    /**
+     * Returns the unit's <em>violation</em>, or null if it has none. A violation is a reason why the work must not
+     * commit even if its method returns normally, such as a write in a read-only method.
+     */
     @Nullable
     String violation();
 
-    /** Forbids the commit of the work, even if the application catches the exception that reports the reason. */
+    /** Records a violation, which forbids the commit even if the application catches the exception that reports it. */
     void recordViolation(String reason);
 
     /** Returns whether the current Spring transaction uses this access. */
@@ -32,7 +35,8 @@ public interface BranchAccess {
     /**
      * Checks the isolation level of the branch, and raises it if the branch has run no statement.
      *
-     * @throws org.springframework.transaction.InvalidIsolationLevelException if it stays weaker than this level
+     * @throws org.springframework.transaction.InvalidIsolationLevelException if the branch's level stays weaker than
+     *     the given one
      */
     void requireIsolation(int level);
 
@@ -40,7 +44,8 @@ public interface BranchAccess {
     boolean readsFromSnapshot();
 
     /**
-     * Announces that the transaction manager is about to commit. Any earlier commit is the application's.
+     * Announces that the transaction manager is about to commit. A {@code commit} on the connection before this call is
+     * attributed to the application.
      *
      * @param action runs when the manager commits the resource, which is after a persistence context has been flushed
      */
@@ -52,7 +57,7 @@ public interface BranchAccess {
     /** Makes a rollback to any existing savepoint a {@linkplain #violation violation}, with the given reason. */
     void sealSavepoints(String reason);
 
-    /** Sets a savepoint, or returns empty after an {@linkplain #error error}. */
+    /** Sets a savepoint. If that fails, records the failure as an {@linkplain #error error} and returns empty. */
     Optional<Savepoint> setSavepoint();
 
     /** Undoes the work since the savepoint, including any violation, and returns whether that succeeded. */
@@ -72,20 +77,28 @@ public interface BranchAccess {
     void onReadModifyWrite(Consumer<Isolation> action);
 
     /**
-     * Includes a wait for a lock of the SDK in deadlock detection. A victim's access is {@linkplain #cancel cancelled}.
+     * Runs a wait for a lock that the SDK manages, such as an action's lock, and includes that wait in deadlock
+     * detection. If the transaction is chosen as the victim, this access is {@linkplain #cancel cancelled}.
      *
-     * @param acquire polls for the lock, and passes each holder that it finds to its argument
+     * @param acquire polls until it has the lock. It receives a callback, to which it reports each transaction that it
+     *     finds holding the lock
      */
     void awaitLock(Consumer<Consumer<TransactionId>> acquire);
 
     /** Returns whether the unit has run nothing but queries that neither lock rows nor call unknown functions. */
     boolean hasOnlyRead();
 
-    /** Returns whether a cancellation may have kept the application from resetting the state of the resource. */
-    boolean mayHaveLeftState();
+    /**
+     * Returns whether the connection may still have session state, such as a session-level lock, because the unit was
+     * cancelled. A cancellation rejects all further statements, including any that would release that state.
+     */
+    boolean mayHaveLeftSessionState();
 
-    /** Returns whether the unit has selected a schema, a role or the like, as an application with tenants does. */
-    boolean hasSelectedData();
+    /**
+     * Returns whether the unit has changed a setting that affects which rows a statement sees, such as the schema or
+     * the role. An application does that to select a tenant.
+     */
+    boolean hasSelectedTenant();
 
     /** Cancels the running statement and rejects further ones. */
     void cancel();

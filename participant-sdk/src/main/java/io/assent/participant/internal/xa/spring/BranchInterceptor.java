@@ -66,7 +66,8 @@ public final class BranchInterceptor implements MethodInterceptor {
             if (method.annotation().outside() == BranchOutside.LOCAL) {
                 localCalls.get().onCall(method.name(), /* local= */ false);
             }
-            units.endCompletedUnit(); // Until it has ended, it determines the thread's position.
+            // An earlier unit can outlast its Spring transaction, and units.position() would still count that unit.
+            units.endCompletedUnit();
         }
         Predicate<Fact> facts = new ThreadFacts(units, method.manager(), method.definition())
                 .with(Fact.MAY_RUN_LOCALLY, () -> mayRunLocally(method));
@@ -108,10 +109,12 @@ public final class BranchInterceptor implements MethodInterceptor {
     }
 
     /**
-     * A second advice, for a {@code @Branch} method that also has {@code @Transactional}. The transaction of that
-     * annotation only joins the one that this interceptor has begun. If the method marks it rollback-only, Spring would
-     * therefore throw {@code UnexpectedRollbackException}, which it does not without {@code @Branch}. This advice runs
-     * inside both transactions, and passes the mark on to the outer one.
+     * Passes a rollback-only mark from the method's {@code @Transactional} transaction to the transaction that this
+     * interceptor has begun. This is a second advice, which runs inside both transactions.
+     *
+     * <p>If a {@code @Branch} method also has {@code @Transactional}, the transaction of that annotation only joins the
+     * interceptor's. Without this advice, marking it rollback-only would therefore make Spring throw
+     * {@code UnexpectedRollbackException}, which the same method does not cause without {@code @Branch}.
      */
     public static @Nullable Object passOnRollbackOnly(MethodInvocation invocation) throws Throwable {
         try {
@@ -131,7 +134,10 @@ public final class BranchInterceptor implements MethodInterceptor {
         return status.hasTransaction() && !status.isNewTransaction() && !status.hasSavepoint();
     }
 
-    /** A write must not run locally for a caller that has a transaction, because it would survive that one's abort. */
+    /**
+     * Returns whether the method may run without a distributed transaction. A method that can write must not do so if
+     * the caller has a transaction but has not sent it, because the write would survive that transaction's abort.
+     */
     private static boolean mayRunLocally(BranchMethod method) {
         return method.annotation().outside() == BranchOutside.LOCAL
                 && (method.readOnly() || !hasCallerWithheldItsTransaction());
@@ -180,7 +186,8 @@ public final class BranchInterceptor implements MethodInterceptor {
 
     private @Nullable Object invokeInNewUnit(MethodInvocation invocation, BranchMethod method) throws Throwable {
         XaParticipant participant = units.participants().of(method.manager()).orElseThrow();
-        // The unit uses the request's persistence context, if that can change to the branch's connection.
+        // The unit uses the request's persistence context. If that context cannot switch to the branch's connection, it
+        // is set aside until the scope is closed.
         TransactionContext.Scope lent =
                 participant.requestResources(method.manager()).lend();
         try (lent) {
@@ -192,7 +199,8 @@ public final class BranchInterceptor implements MethodInterceptor {
     private @Nullable Object invokeInUnit(MethodInvocation invocation, BranchMethod method, XaParticipant participant)
             throws Throwable {
         TransactionContext context = Objects.requireNonNull(TransactionContext.current());
-        // This must precede the unit, whose beginning rolls back the branch if a failed attempt is still pending.
+        // If this call retries a failed attempt, that attempt must be removed first. Beginning a unit rolls back the
+        // branch while a failed attempt is pending.
         Optional<FailedAttempt> previous = participant.retries().takeRetriedBy(context, invocation);
         UnitOfWork unit = beginUnit(method, participant, context);
         boolean canCommit;
@@ -202,7 +210,7 @@ public final class BranchInterceptor implements MethodInterceptor {
                 unit.access().onReadModifyWrite(method.callerLock()::raiseIsolation);
             }
             if (isRetryable(method, context)) {
-                previous.ifPresent(unit::prepareRetry);
+                previous.ifPresent(unit::beforeRetry);
                 unit.attempt().setSavepoint();
             }
             result = method.invoke(invocation, () -> checkConnection(unit, method));
@@ -212,8 +220,9 @@ public final class BranchInterceptor implements MethodInterceptor {
         } finally {
             canCommit = endUnit(unit);
         }
-        // A method that has set rollback-only has no local commit. It returns normally, as it does in Spring, and the
-        // transaction aborts. After a local commit, however, the caller must learn that the work is gone.
+        // If the method has set rollback-only, its Spring transaction has not committed. The method returns normally,
+        // as it does in Spring, and the distributed transaction aborts. If the Spring transaction has committed,
+        // however, an exception must tell the caller that the branch has rolled back the work.
         if (!canCommit && unit.isLocallyCommitted()) {
             throw rolledBackMeanwhile(unit, context);
         }
@@ -244,7 +253,7 @@ public final class BranchInterceptor implements MethodInterceptor {
             participant.retries().add(participant.memberIn(context), invocation, failure);
         } else if (isKeptByRollbackRule(unit, method, failure)) {
             // The error response to an optional call would otherwise undo the work.
-            ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keep);
+            ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keepUnlessFailed);
         }
     }
 
@@ -275,7 +284,10 @@ public final class BranchInterceptor implements MethodInterceptor {
         return unit.isLocallyCommitted() && !method.commitsOnlyByDefault(failure);
     }
 
-    /** Returns whether the method could lose an update because its caller's lock is released before the commit. */
+    /**
+     * Returns whether the method may rely on a Java or distributed lock that its caller holds. That lock is released
+     * before the branch commits, so the method could lose an update.
+     */
     private static boolean mayRelyOnCallerLock(BranchMethod method, TransactionContext context) {
         return !method.readOnly()
                 && method.isolation() == Isolation.DEFAULT

@@ -62,16 +62,21 @@ public class BranchListener implements TransactionExecutionListener {
         } else if (units.position() == WorkPosition.NO_TRANSACTION) {
             log.local(transaction.getTransactionName());
         } else {
-            DefaultTransactionDefinition visible = new DefaultTransactionDefinition();
-            visible.setName(transaction.getTransactionName());
-            visible.setReadOnly(transaction.isReadOnly());
-            execute(decide(Hook.LISTENER, visible), transaction, visible);
+            // Spring tells a listener neither the propagation nor the isolation level, so both keep their defaults.
+            DefaultTransactionDefinition partial = new DefaultTransactionDefinition();
+            partial.setName(transaction.getTransactionName());
+            partial.setReadOnly(transaction.isReadOnly());
+            execute(decide(Hook.LISTENER, partial), transaction, partial);
         }
     }
 
-    /** Returns the destination of a new transaction, after ending any unit that only awaits the release of its connection. */
+    /**
+     * Returns the destination of a new transaction. This method first ends the innermost unit if its Spring transaction
+     * has completed, and the unit only awaits the release of its connection.
+     */
     final Destination decide(Hook hook, TransactionDefinition definition) {
-        // The mark of independent work is tied to the innermost unit, so ending that unit would remove the mark.
+        // The tracker records independent work together with the innermost unit. If that unit ended here, the work
+        // would no longer count as independent.
         if (units.position() != WorkPosition.INDEPENDENT) {
             units.endCompletedUnit();
         }
@@ -79,10 +84,10 @@ public class BranchListener implements TransactionExecutionListener {
     }
 
     /**
-     * Executes the destination of a new transaction.
+     * Acts on the destination of a new transaction: starts a unit, rejects the transaction or leaves it alone.
      *
-     * @param transaction null if Spring has not announced it to this listener. No unit then starts, because the
-     *     listener could not follow it to its end
+     * @param transaction the new transaction, or null if Spring has not announced it to this listener. No unit then
+     *     starts, because the listener could not follow the transaction to its end
      */
     final void execute(
             Destination destination, @Nullable TransactionExecution transaction, TransactionDefinition definition) {
@@ -133,7 +138,8 @@ public class BranchListener implements TransactionExecutionListener {
 
     private UnitOfWork beginUnit(TransactionDefinition definition) {
         Isolation isolation = SpringTransactions.isolationOf(definition);
-        // A unit inside another does not inherit the level that the enclosing method requested for its own database.
+        // A definition without a level takes that of the @Transactional method that is being called. A unit inside
+        // another unit does not, because the enclosing method has requested that level for its own database.
         if (isolation == Isolation.DEFAULT && units.innermost().isEmpty()) {
             isolation = units.scope().orElseThrow().requestedIsolation();
         }
@@ -142,7 +148,10 @@ public class BranchListener implements TransactionExecutionListener {
                 : units.begin(participant(), context(), manager, definition.isReadOnly(), isolation);
     }
 
-    /** Returns whether this is the transaction of an initiating method, which may do nothing but call other services. */
+    /**
+     * Returns whether the unit can open its branch on first use. That applies to an initiating method's own
+     * transaction, because such a method might only call other services.
+     */
     private boolean mayNeedNoBranch(TransactionDefinition definition, Isolation isolation) {
         return context().isInitiated()
                 && participant().workIn(context()).isEmpty()
@@ -185,12 +194,18 @@ public class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /** The work of a bean that is being created does not count, because it belongs to the application's startup. */
+    /**
+     * Returns whether the transaction could write as part of a distributed transaction, but outside its units. The work
+     * of a bean that is being created does not count, because it belongs to the application's startup.
+     */
     private boolean couldWriteOutsideBranch(TransactionExecution transaction) {
         return !transaction.isReadOnly() && units.position().isOutsideUnits() && !KnownCaller.BEAN_CREATION.isOnStack();
     }
 
-    /** Follows a unit that {@link BranchInterceptor} ends, even if its Spring transaction has failed to begin. */
+    /**
+     * Follows the unit of a {@code @Branch} method. {@link BranchInterceptor} ends that unit, even if its Spring
+     * transaction has failed to begin, so this listener does not.
+     */
     private void followUnitOfBranchMethod(UnitOfWork unit, boolean hasBegun) {
         if (hasBegun) {
             unit.recordBoundResource();
@@ -211,12 +226,12 @@ public class BranchListener implements TransactionExecutionListener {
     }
 
     /**
-     * Makes a {@code LazyConnectionDataSourceProxy} fetch its connection now, so that the first connection that the unit
-     * hands out is the manager's.
+     * Makes a {@code LazyConnectionDataSourceProxy} fetch its connection now, so that the first connection that the
+     * unit hands out is the manager's.
      *
-     * <p>This method must not throw. Spring does not clean up after a failed {@code afterBegin}, so the transaction would
-     * stay bound to the thread, and later requests would join it and never commit. The proxy tries again at the first
-     * statement or at the commit, where Spring handles the failure.
+     * <p>This method must not throw. Spring does not clean up after a failed {@code afterBegin}, so the transaction
+     * would stay bound to the thread, and later requests would join it and never commit. The proxy tries again at the
+     * first statement or at the commit, where Spring handles the failure.
      */
     private static void tryFetchConnection(UnitOfWork unit) {
         try {
@@ -243,7 +258,7 @@ public class BranchListener implements TransactionExecutionListener {
 
     private void deferAndPrepareCallbacks(UnitOfWork unit) {
         deferCallbacks(unit);
-        unit.prepareCallbacks(units.contextCarrier());
+        unit.setUpCallbacks(units.contextCarrier());
     }
 
     private void warnOnceAboutOtherListeners() {
@@ -260,8 +275,9 @@ public class BranchListener implements TransactionExecutionListener {
     }
 
     /**
-     * Passes on the rollback-only mark of an initiating method's own Spring transaction as a deliberate one. The method
-     * then returns normally after the abort, as it would in Spring.
+     * Marks the distributed transaction rollback-only if the application has marked the initiating method's own Spring
+     * transaction. The rollback counts as deliberate, so the method returns normally after the abort, as it would with
+     * a local transaction.
      */
     @Override
     public void beforeRollback(TransactionExecution transaction) {
@@ -275,7 +291,11 @@ public class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /** Reports the end of an ordinary local transaction, so that its callbacks can begin a distributed one or a saga. */
+    /**
+     * Tells {@link ThreadTransaction} that a local transaction outside any distributed one is about to end. Its
+     * after-commit and after-rollback callbacks can then begin a distributed transaction or a saga without joining the
+     * ended transaction.
+     */
     private void beforeEnd(TransactionExecution transaction) {
         if (units.position() == WorkPosition.NO_TRANSACTION) {
             ThreadTransaction.beforeEnd(transaction);
@@ -347,7 +367,10 @@ public class BranchListener implements TransactionExecutionListener {
     /** Also checks the connection and ends the unit, as {@link BranchInterceptor} does for its own units. */
     private final class PlainUnitSynchronization extends UnitSynchronization {
 
-        /** The result of {@link InitiatingMethods#enclose}, which lasts as long as the Spring transaction. */
+        /**
+         * Marks the Spring transaction as an initiating method's own, if it is, until that transaction completes. See
+         * {@link InitiatingMethods#enclose}.
+         */
         private final Scope enclosing;
 
         PlainUnitSynchronization(UnitOfWork unit, Scope enclosing) {

@@ -42,10 +42,10 @@ import org.springframework.util.ClassUtils;
  * @param callerLock the protection of a method that is called under a lock
  * @param independentWrites the warning for a method that writes only outside its branch
  * @param manager the transaction manager
- * @param transaction runs the method in a branch. It sets no isolation level, because the branch does that
+ * @param transaction runs the method in a branch. It sets no isolation level, because the branch sets the level
  * @param localTransaction runs the method outside a distributed transaction
- * @param definition the attributes of that local transaction
- * @param enclosing applies the attributes of the transactions that join the method's
+ * @param definition the attributes of {@code localTransaction}
+ * @param enclosing applies the isolation level and timeout of the transactions that join the method's transaction
  * @param orm finds the connection of a persistence context
  */
 record BranchMethod(
@@ -64,8 +64,8 @@ record BranchMethod(
         Supplier<OrmSupport> orm) {
 
     /**
-     * The attribute of an invocation that holds the status of the transaction that the advice has begun, for {@link
-     * BranchInterceptor#passOnRollbackOnly}.
+     * The key under which an invocation holds the status of the advice's Spring transaction, for
+     * {@link BranchInterceptor#passOnRollbackOnly}.
      */
     static final String STATUS = BranchMethod.class.getName();
 
@@ -125,8 +125,9 @@ record BranchMethod(
     }
 
     /**
-     * Returns whether the method only reads. As in Spring, an annotation on the method replaces one on its class. If
-     * both {@code @Branch} and {@code @Transactional} are on the method, either can declare it read-only.
+     * Returns whether the method only reads. {@code @Transactional} counts only if it is on the method. As in Spring,
+     * it then overrides the {@code readOnly} of a {@code @Branch} on the class. If both annotations are on the method,
+     * either can declare it read-only.
      */
     private static boolean isReadOnly(
             Method method, TransactionDefinition declared, Branch branch, boolean branchIsOnMethod) {
@@ -187,8 +188,9 @@ record BranchMethod(
     }
 
     /**
-     * Invokes the method in an ordinary local transaction. If it has no {@code @Transactional}, the methods that it
-     * calls would have begun transactions of their own, so they keep their isolation level and timeout.
+     * Invokes the method in an ordinary local transaction. If the method has no {@code @Transactional}, the methods
+     * that it calls would have begun their own transactions without {@code @Branch}. They now join this transaction, so
+     * an {@link EnclosingTransaction} applies their isolation level and timeout.
      */
     @Nullable
     Object invokeLocally(MethodInvocation invocation) throws Throwable {
@@ -210,8 +212,9 @@ record BranchMethod(
     }
 
     /**
-     * Proceeds in the caller's Spring transaction, and asks that for the isolation level in {@code @Branch}. A level in
-     * {@code @Transactional} needs no such step, because it is applied when that annotation's transaction joins.
+     * Proceeds in the caller's Spring transaction, and requests the isolation level that {@code @Branch} declares. A
+     * level in {@code @Transactional} needs no such step, because it is applied when that annotation's transaction
+     * joins.
      */
     private @Nullable Object proceedJoining(MethodInvocation invocation) throws Throwable {
         if (annotation.isolation() != Isolation.DEFAULT) {

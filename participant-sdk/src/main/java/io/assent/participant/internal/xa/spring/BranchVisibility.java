@@ -2,19 +2,18 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.xa.branch.BranchRead;
-import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells data sources and caches which uncommitted changes the current thread's queries must see, and gives those queries
- * access to the branch outside a unit of work.
+ * Tells data sources and caches which uncommitted changes the current thread's queries must see, and gives those
+ * queries access to the branch outside a unit of work.
  */
 public record BranchVisibility(UnitOfWorkTracker units) {
 
     /**
-     * Lends the branch's connection to a query outside a unit of work. Returns empty unless the thread's transaction has
-     * work in the participant's branch in this instance.
+     * Lends the branch's connection to a query outside a unit of work. Returns empty unless the thread's transaction
+     * has work in the participant's branch in this instance.
      *
      * @throws io.assent.participant.BranchRefusedException if there is such work and this instance cannot read it
      */
@@ -34,7 +33,7 @@ public record BranchVisibility(UnitOfWorkTracker units) {
     }
 
     /** Returns whether this thread's queries have a branch to see, and therefore must not go to a read replica. */
-    public boolean needBranch() {
+    public boolean queriesNeedBranch() {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
             return false;
@@ -47,7 +46,7 @@ public record BranchVisibility(UnitOfWorkTracker units) {
         };
     }
 
-    /** Returns whether this thread's transaction may have changed data in the participant's branch here. */
+    /** Returns whether this thread's transaction may have changed the participant's data in this instance. */
     public boolean hasChanges(String participant) {
         TransactionContext context = TransactionContext.current();
         return context != null
@@ -59,7 +58,8 @@ public record BranchVisibility(UnitOfWorkTracker units) {
 
     /**
      * Returns whether a query misses the changes of {@code @Branch} methods that have already returned, because the
-     * request runs it with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED}. Without the SDK, they would have committed.
+     * request runs the query with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED}. Without the SDK, those methods would
+     * have committed, and the query would see their changes.
      */
     public boolean missesFinishedUnits(String participant) {
         return isIndependentBetweenUnits()
@@ -67,14 +67,17 @@ public record BranchVisibility(UnitOfWorkTracker units) {
                 && hasChanges(participant);
     }
 
-    /** Within a unit or an initiating method, independent work would miss the changes without the SDK too. */
+    /**
+     * Returns whether the thread's work is independent, and runs inside neither a unit nor an initiating method. Inside
+     * those, independent work would miss the uncommitted changes even without the SDK.
+     */
     private boolean isIndependentBetweenUnits() {
         return units.position() == WorkPosition.INDEPENDENT && !units.hasSuspendedTransaction();
     }
 
     /** Only the thread of a received request or of an initiating method may use the transaction's branch. */
     private boolean threadMayUseBranch(@Nullable TransactionContext context) {
-        return units.entryInto(context) != EntryPoint.NONE;
+        return units.hasEntered(context);
     }
 
     /** Returns whether a query misses the changes of a received request, because it runs on another thread. */
@@ -92,8 +95,10 @@ public record BranchVisibility(UnitOfWorkTracker units) {
     }
 
     /**
-     * Returns whether this thread's transaction has changed the rows behind a part of Hibernate's second-level cache, in
-     * any database.
+     * Returns whether this thread's transaction has changed the rows behind a part of Hibernate's second-level cache,
+     * in any database.
+     *
+     * @param part the identifier under which the change was recorded, such as that of an entry or a region
      */
     public boolean hasChangedCached(Object part) {
         ThreadScope scope = units.scope().orElse(null);

@@ -11,10 +11,12 @@ import org.springframework.transaction.TransactionDefinition;
  * nowhere, because it is rejected. The pure function {@link #of} decides that. Its callers, the {@link Hook}s, only
  * gather the {@link Fact}s and act on the result. The tests' table {@code destinations.txt} lists the answers.
  *
- * <p>Spring applies the propagation first. Inside a unit of the same manager, {@code REQUIRED}, {@code SUPPORTS},
- * {@code MANDATORY} and {@code NESTED} therefore join that unit without any decision, even if they are read-only. So do
- * transactions of an enclosing unit's manager. {@code REQUIRES_NEW} and {@code NOT_SUPPORTED} suspend the unit, and
- * their work is independent. For another database, see {@link #ofSecondParticipant} and {@link #insideUnit}.
+ * <p>Spring applies the propagation first. Inside a unit of the same transaction manager, {@code REQUIRED},
+ * {@code SUPPORTS}, {@code MANDATORY} and {@code NESTED} therefore join that unit without any decision, even if they
+ * are read-only. Units of different databases can be nested, and a transaction of the outer unit's manager joins the
+ * outer unit in the same way. {@code REQUIRES_NEW} and {@code NOT_SUPPORTED} suspend the unit, and their work is
+ * <em>independent</em>: it commits regardless of the distributed transaction's outcome. For a new transaction on
+ * another database, see {@link #ofSecondParticipant} and {@link #insideUnit}.
  */
 enum Destination {
 
@@ -24,15 +26,18 @@ enum Destination {
     JOIN_UNIT,
     /** The transaction becomes a new unit in the branch of its manager's database. */
     BEGIN_UNIT,
-    /** The work uses the pool and commits regardless of the outcome. The hook must mark the thread accordingly. */
+    /** The work is independent and uses the pool. The hook must mark the thread as {@link WorkPosition#INDEPENDENT}. */
     BEGIN_INDEPENDENT,
     /** The work is already known to be independent, because the thread is marked or Spring has suspended the unit. */
     INDEPENDENT,
     /** The work is in no unit, so its connection rejects writes. Its {@link WorkPosition} says what its queries see. */
     READ_OUTSIDE_UNITS,
-    /** The work reads committed data from another participant's pool, unless another instance holds that branch. */
+    /**
+     * The work reads committed data from another participant's pool. It is rejected if another instance holds that
+     * participant's branch.
+     */
     READ_FROM_POOL,
-    /** The annotation decides nothing. Its manager's hook decides if Spring begins a transaction. */
+    /** The annotation decides nothing. If Spring then begins a transaction, the manager's hook decides. */
     ASK_MANAGER,
     /** A {@code @Branch} method needs a distributed transaction, and the thread has none. */
     REJECT_NO_DISTRIBUTED_TRANSACTION,
@@ -64,11 +69,14 @@ enum Destination {
     }
 
     /**
-     * The remaining inputs. A manager's participant is the one that names it in its configuration, or else the main one.
-     * Some facts fetch a connection or walk the stack, so each is tested only where it matters.
+     * The inputs of {@link Destination#of} besides the hook, the position and the definition. "The participant" is the
+     * one for which the transaction's manager is configured, or else the service's main participant. Some facts fetch a
+     * connection or walk the stack, so each is tested only where it matters.
      */
     enum Fact {
-        /** The thread has a transaction's context, which {@code TransactionContext.suspend()} removes even in a unit. */
+        /**
+         * The thread has a {@code TransactionContext}. After its {@code suspend()}, even a thread in a unit has none.
+         */
         HAS_CONTEXT,
         /** The service has a participant ID. */
         HAS_PARTICIPANT,
@@ -84,13 +92,17 @@ enum Destination {
         BRANCH_HAS_WORK,
         /** A unit on this thread holds the connection of the participant's branch. */
         BRANCH_HAS_UNIT_ON_THREAD,
-        /** That unit is the running one, or encloses the running one and still has its connection bound. */
+        /**
+         * The participant's unit is the running one, or encloses the running one and still has its connection bound.
+         */
         BRANCH_IS_JOINABLE,
         /** The innermost unit is another participant's, and its connection is still bound to the thread. */
         UNIT_IS_OF_OTHER_PARTICIPANT,
         /** The innermost unit has the same manager as the transaction. */
         UNIT_HAS_SAME_MANAGER,
-        /** The innermost unit is the participant's, and {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended it. */
+        /**
+         * The innermost unit is the participant's, and {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended it.
+         */
         UNIT_IS_SUSPENDED_BY_PROPAGATION,
         /** A {@code @Branch} method has begun the innermost unit, whose Spring transaction has yet to begin. */
         UNIT_AWAITS_TRANSACTION,
@@ -122,8 +134,9 @@ enum Destination {
         if (definition.getPropagationBehavior() != PROPAGATION_REQUIRES_NEW || !position.isOutsideUnits()) {
             return ASK_MANAGER;
         }
-        // For independent work, this hook sets the request's persistence context aside. The entities that a query loads
-        // for a received request need that context for lazy loading.
+        // BEGIN_INDEPENDENT makes this hook unbind the request's persistence context (Open Session in View). A query in
+        // a received request is therefore left to the manager's hook, because the entities that it loads need that
+        // context for lazy loading.
         boolean isQueryOfRequest = definition.isReadOnly() && position != WorkPosition.BETWEEN_UNITS;
         return isQueryOfRequest || facts.test(Fact.OF_INITIATING_METHOD) ? ASK_MANAGER : BEGIN_INDEPENDENT;
     }
@@ -163,9 +176,13 @@ enum Destination {
         return facts.test(Fact.IN_LOCAL_TRANSACTION) ? REJECT_INSIDE_LOCAL_TRANSACTION : BEGIN_UNIT;
     }
 
-    /** A new transaction inside a unit, on the same database, on one that is no participant, or in independent work. */
+    /**
+     * A new transaction inside a unit that {@link #ofSecondParticipant} does not cover. It uses the unit's own database
+     * or a database without a participant, or it begins in independent work.
+     */
     private static Destination insideUnit(boolean readOnly, Predicate<Fact> facts) {
-        // The unit's own manager begins a second transaction only for REQUIRES_NEW, or within NOT_SUPPORTED.
+        // The unit's own manager begins either the unit's first transaction, or an independent one for REQUIRES_NEW or
+        // within NOT_SUPPORTED. Both may write.
         boolean mayWrite = facts.test(Fact.UNIT_HAS_SAME_MANAGER) || facts.test(Fact.UNIT_IS_SUSPENDED_BY_PROPAGATION);
         if (!mayWrite && !readOnly) {
             return REJECT_FOREIGN_MANAGER; // Even with REQUIRES_NEW, which suspends only its own manager's transaction.
@@ -189,23 +206,30 @@ enum Destination {
             return BEGIN_INDEPENDENT;
         }
         if (facts.test(Fact.BRANCH_HAS_UNIT_ON_THREAD)) {
-            // The unit that holds the connection cannot continue until this transaction has ended.
+            // An outer unit holds the connection of this participant's branch, and cannot release it until this
+            // transaction has ended.
             return readOnly ? READ_FROM_POOL : REJECT_FOREIGN_MANAGER;
         }
         return readOnly && !facts.test(Fact.BRANCH_HAS_WORK) ? READ_FROM_POOL : BEGIN_UNIT;
     }
 
-    /** A new transaction in a distributed one, but outside its units. Spring finds nothing to suspend here. */
+    /**
+     * A new Spring transaction in a distributed transaction, but outside its units, so Spring has no unit to suspend.
+     */
     private static Destination outsideUnits(
             WorkPosition position, boolean requiresNew, boolean readOnly, Predicate<Fact> facts) {
-        // On the initiating method itself, a propagation describes the transaction that does the method's work.
+        // On the initiating method itself, REQUIRES_NEW does not ask for independence. It only describes the Spring
+        // transaction that does the method's work.
         if (requiresNew && !facts.test(Fact.OF_INITIATING_METHOD)) {
             return BEGIN_INDEPENDENT;
         }
-        // In a received request, only a @Branch method begins the outermost unit.
+        // Only in an initiating method does a plain transaction become the outermost unit. In a received request, that
+        // unit needs a @Branch method.
         if (position == WorkPosition.BETWEEN_UNITS && facts.test(Fact.HAS_PARTICIPANT)) {
             return readOnly && !facts.test(Fact.BRANCH_HAS_WORK) ? READ_OUTSIDE_UNITS : BEGIN_UNIT;
         }
+        // Any other transaction stays outside the branch. One that is not read-only may begin only if the SDK can stop
+        // it from committing changes, or if it belongs to the startup.
         return readOnly || facts.test(Fact.COMMIT_IS_OBSERVABLE) || facts.test(Fact.IN_BEAN_CREATION)
                 ? READ_OUTSIDE_UNITS
                 : REJECT_UNOBSERVABLE_WRITES;
@@ -238,7 +262,7 @@ enum Destination {
     /** Returns whether {@code NOT_SUPPORTED} applies to the distributed transaction, and not only to a local one. */
     private static boolean asksForIndependence(WorkPosition position, Predicate<Fact> facts) {
         if (facts.test(Fact.OF_INITIATING_METHOD)) {
-            return false; // It only says that the method has no Spring transaction of its own.
+            return false; // There, NOT_SUPPORTED only says that the method has no Spring transaction of its own.
         }
         // A unit that is still running has another manager, or Spring would have suspended it. The work leaves that
         // unit only if it uses the database of another participant.

@@ -12,10 +12,12 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 
 /**
- * Tells the user, at DEBUG, where the work of each Spring transaction of one manager goes, and why.
+ * Logs at DEBUG, for each Spring transaction of one manager, whether its work joins a branch, stays local or is
+ * rejected, and why.
  *
- * <p>Each method checks the level before it does anything else, so its callers need no guard. No method tests a {@link
- * Destination.Fact} again, because that can fetch a connection, and logging must not change what the SDK does.
+ * <p>Each method checks the level before it does anything else, so its callers need no guard. No method tests the
+ * {@link Destination.Fact}s that have led to a destination. Such a test can fetch a connection, and logging must not
+ * change what the SDK does.
  *
  * @param manager the bean name of the transaction manager
  */
@@ -103,7 +105,8 @@ record DestinationLog(String manager, UnitOfWorkTracker units) {
     private String explain(Destination destination, TransactionDefinition definition) {
         return switch (destination) {
             case LOCAL -> STAYS_LOCAL;
-            // Only NOT_SUPPORTED is logged with this destination. A transaction that starts a unit is logged as such.
+            // JOIN_UNIT gets here only for NOT_SUPPORTED. Any other transaction with this destination starts a unit,
+            // which unitStarted logs.
             case JOIN_UNIT -> "does not leave the branch, because its manager cannot suspend the enclosing transaction";
             case BEGIN_INDEPENDENT, INDEPENDENT -> "stays local, because " + whyIndependent(definition);
             case READ_OUTSIDE_UNITS -> "does not join the branch and may only read, because " + whyOutside(definition);

@@ -10,9 +10,14 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 
 /**
- * Treats each {@code @DistributedTransactional} method as an {@link EnclosingMethod}, for {@link BranchListener}. If the
- * method has a Spring transaction of its own, the transactions that join it keep their isolation level and timeout.
- * Otherwise the application is warned once that its inner transactions no longer commit when they return.
+ * Treats each {@code @DistributedTransactional} method as an {@link EnclosingMethod}, for {@link BranchListener}:
+ *
+ * <ul>
+ *   <li>If the method has a Spring transaction of its own, the transactions that join it keep their isolation level and
+ *       timeout.
+ *   <li>If the method has none, an inner transaction that becomes a unit of work commits only with the distributed
+ *       transaction, and no longer when its own method returns. The SDK warns about that once.
+ * </ul>
  */
 final class InitiatingMethods {
 
@@ -26,7 +31,11 @@ final class InitiatingMethods {
         this.units = units;
     }
 
-    /** Handles a unit that has just begun as this Spring transaction. The result must be closed when that ends. */
+    /**
+     * Handles a Spring transaction that has just begun as a unit of work. The initiating method's own transaction
+     * becomes the enclosing one, and any other may cause the warning. The result must be closed when the transaction
+     * ends.
+     */
     Scope enclose(PlatformTransactionManager manager, UnitOfWork unit, TransactionExecution transaction) {
         Optional<String> running = SpringTransactions.initiatingMethod();
         if (running.isEmpty()) {
@@ -44,8 +53,9 @@ final class InitiatingMethods {
     }
 
     /**
-     * A transaction without a name can be the SDK's own. One of an additional database is not reported either, because
-     * an inner transaction is the only way to use that database.
+     * Returns whether to warn about an inner transaction. One without a name is exempt, because it can be the SDK's
+     * own. One of an additional database is also exempt, because an inner transaction is the only way to use that
+     * database.
      */
     private boolean deservesWarning(UnitOfWork unit, TransactionExecution inner) {
         return !inner.getTransactionName().isEmpty()

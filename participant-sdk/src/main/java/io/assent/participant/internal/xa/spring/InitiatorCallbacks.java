@@ -11,15 +11,19 @@ import java.util.concurrent.TimeUnit;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Brings the callbacks of an initiator's units back to the initiating thread, where Spring would run them. They can then
- * read that thread's user, and release its locks. If a branch completes late, its own thread runs them instead.
+ * Runs the transaction callbacks of an initiator's units on the initiating thread, where Spring would run them. The
+ * callbacks can then read that thread's user, and release locks that the thread holds. If a branch completes only after
+ * the initiator has stopped waiting, the thread that completes the branch runs them instead.
  *
- * <p>Each unit gives its branch a {@link Relay} in place of its callbacks. One instance of this class is registered with
- * the distributed transaction. After the outcome, it waits for the relays and runs the callbacks.
+ * <p>Each unit gives its branch a {@link Relay} in place of its callbacks. One instance of this class is registered
+ * with the distributed transaction. After the outcome, it waits a limited time for the branches to report their status
+ * to the relays, and then runs the callbacks.
  */
 final class InitiatorCallbacks implements TransactionSynchronization {
 
-    /** How long the initiator waits for its branches once it knows the outcome. They have normally completed by then. */
+    /**
+     * How long the initiator waits for its branches once it knows the outcome. They have normally completed by then.
+     */
     private static final long MAX_WAIT_SECONDS = 5;
 
     private final TransactionContext context;
@@ -65,7 +69,8 @@ final class InitiatorCallbacks implements TransactionSynchronization {
                     .join();
         }
         for (Relay relay : relays) {
-            // A branch that has only read ends without learning the outcome.
+            // thenAccept runs the callbacks on this thread if the status has arrived, and otherwise when it arrives. A
+            // branch that has only read ends without learning the outcome, so the initiator's outcome applies.
             var unused = relay.status()
                     .thenAccept(status -> run(relay.callbacks(), status == STATUS_UNKNOWN ? outcome : status));
         }

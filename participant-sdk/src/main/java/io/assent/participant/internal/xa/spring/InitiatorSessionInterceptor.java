@@ -19,12 +19,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Gives the request's persistence context (Open Session in View) back to a method that has both
- * {@code @DistributedTransactional} and {@code @Transactional}. The advice runs between the two annotations.
+ * Gives the request's session, which is the persistence context of Open Session in View, back to a method that has both
+ * {@code @DistributedTransactional} and {@code @Transactional}. This advice runs inside that of the first annotation,
+ * and around that of the second.
  *
- * <p>{@link OwnBranches#enter} sets that context aside for every initiating method, and watches for entities that are
+ * <p>{@link OwnBranches#enter} sets the session aside for every initiating method, and watches for entities that are
  * modified but never saved. A method with {@code @Transactional} is a single local transaction, whose commit flushes
- * them. It can therefore use the context as it does without the SDK, and needs no watching.
+ * such entities. The method can therefore use the session as it does without the SDK, and needs no watching.
  */
 public final class InitiatorSessionInterceptor implements MethodInterceptor {
 
@@ -49,6 +50,8 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        // Null outside the scope of the outermost initiating method. A method that is called inside a unit shares that
+        // scope, so the position is checked too.
         Map<Object, Object> setAside =
                 units.scope().flatMap(ThreadScope::resourcesAtEntry).orElse(null);
         if (setAside != null
@@ -70,11 +73,13 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
             MethodInvocation invocation, Object factory, Map<Object, Object> setAside) throws Throwable {
         Object session = setAside.get(TransactionSynchronizationUtils.unwrapResourceIfNecessary(factory));
         if (session == null) {
+            // The watch also covers sessions that the method opens. The only one here is that of its own transaction.
             orm.get().stopWatching(factory);
             return invocation.proceed();
         }
-        boolean releasedForBranch = !isThreadOccupied(factory) && orm.get().releaseConnection(session);
-        if (!releasedForBranch) {
+        // The session must give up any connection that it holds, so that it obtains the branch's connection next.
+        boolean canUseSession = !isThreadOccupied(factory) && orm.get().releaseConnection(session);
+        if (!canUseSession) {
             return invocation.proceed(); // The session stays aside, so its entities must stay watched.
         }
         orm.get().stopWatching(factory);

@@ -28,14 +28,16 @@ import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Runs before {@code @Transactional} and reports the attributes that Spring's transaction listeners do not see.
+ * Runs before the advice of {@code @Transactional}, and passes the annotation's attributes to the SDK, because Spring's
+ * transaction listeners do not see them. The SDK needs them for three purposes:
  *
  * <ul>
- *   <li>{@code NOT_SUPPORTED} and {@code REQUIRES_NEW} can make the method's {@link Destination} independent work.
+ *   <li>{@code NOT_SUPPORTED} and {@code REQUIRES_NEW} can make the method's work independent of the distributed
+ *       transaction, as {@link Destination} decides.
  *   <li>An isolation level must be known before the branch is opened.
- *   <li>An {@link EnclosingTransaction} applies the level and the timeout of a method that joins it. {@link
- *       ProgrammaticTransactions} reports such a method too, but misses {@code NESTED} and cannot intercept every
- *       manager.
+ *   <li>If the method joins an {@link EnclosingTransaction}, that transaction applies the method's isolation level and
+ *       timeout. {@link ProgrammaticTransactions} reports such joins too, but it misses {@code NESTED} and cannot
+ *       intercept every transaction manager.
  * </ul>
  */
 public final class LocalTransactionInterceptor extends StaticMethodMatcherPointcut implements MethodInterceptor {
@@ -51,7 +53,8 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
     /**
      * Creates the advice, which is also its own pointcut.
      *
-     * @param manager provides the transaction manager whose request-scoped resources independent work sets aside
+     * @param manager provides the transaction manager. Its request-scoped resources, such as the {@code EntityManager}
+     *     of Open Session in View, are unbound from the thread during independent work
      * @param placeholders resolves placeholders in annotations
      */
     public LocalTransactionInterceptor(
@@ -104,16 +107,16 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         if (!EnclosingTransaction.joins(attribute)) {
             return () -> {};
         }
-        PlatformTransactionManager ofMethod;
+        PlatformTransactionManager methodManager;
         try {
-            ofMethod = spring.manager("", invocation);
+            methodManager = spring.manager(/* qualifier= */ "", invocation);
         } catch (NoSuchBeanDefinitionException e) {
-            return () -> {}; // The method has a reactive manager, or Spring reports the error.
+            return () -> {}; // Either the method has a reactive manager, or Spring will report the missing bean.
         }
         DefaultTransactionDefinition named = new DefaultTransactionDefinition(attribute);
         named.setName(ClassUtils.getQualifiedMethodName(invocation.getMethod(), type));
         AtomicBoolean ended = new AtomicBoolean();
-        EnclosingTransaction.join(ofMethod, named, ended::get);
+        EnclosingTransaction.join(methodManager, named, ended::get);
         return () -> ended.set(true);
     }
 
@@ -122,6 +125,7 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         Predicate<Fact> facts =
                 fact -> fact == Fact.OF_INITIATING_METHOD && AnnotationPointcuts.isDistributed(method, type);
         if (Destination.of(Hook.ANNOTATION, units.position(), attribute, facts) == Destination.ASK_MANAGER) {
+            // The annotation does not decide the destination, so the method may still begin a unit and open the branch.
             return units.requestIsolation(SpringTransactions.isolationOf(attribute));
         }
         Scope suspended = new RequestResources(manager.get(), orm.get()).suspend();

@@ -32,7 +32,9 @@ final class ManagerSubclass {
 
     private static final Set<String> INTERCEPTED = Set.of(BEGIN, SYNCHRONIZE, CLEAN_UP);
 
-    /** Selects one of the two callbacks by its index: none for most methods, and the interceptor for those above. */
+    /**
+     * Returns the index of a method's callback: 1 for the interceptor, or 0 for {@code NoOp}, which intercepts nothing.
+     */
     private static final CallbackFilter FILTER = method -> isIntercepted(method) ? 1 : 0;
 
     private ManagerSubclass() {}
@@ -57,7 +59,9 @@ final class ManagerSubclass {
                         != null;
     }
 
-    /** Returns a copy with the same state and its own list of listeners, whose template methods are not yet intercepted. */
+    /**
+     * Returns a copy with the same state and its own list of listeners, whose template methods are not yet intercepted.
+     */
     static AbstractPlatformTransactionManager copy(AbstractPlatformTransactionManager manager) {
         Enhancer enhancer = new Enhancer();
         enhancer.setSuperclass(manager.getClass());

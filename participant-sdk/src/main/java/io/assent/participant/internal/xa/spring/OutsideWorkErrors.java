@@ -29,7 +29,7 @@ public record OutsideWorkErrors(UnitOfWorkTracker units) {
                 + " @Transactional(propagation = NOT_SUPPORTED) instead.");
     }
 
-    /** Returns the error for a query on a connection that is older than the branch. */
+    /** Returns the error for a query on a connection that was opened before the branch's changes, and misses them. */
     public WorkOutsideBranchException ofStaleRead(String sql) {
         return new WorkOutsideBranchException(
                 "\"" + ErrorMessages.abbreviate(sql) + "\" would not see the changes of this distributed"
@@ -58,6 +58,10 @@ public record OutsideWorkErrors(UnitOfWorkTracker units) {
                 + ErrorMessages.INDEPENDENT_WORK_HINT);
     }
 
+    /**
+     * Returns the first cause that applies, with its remedy. The remedy depends on the thread's {@link EntryPoint}: a
+     * received request needs {@code @Branch}, whereas {@code @Transactional} suffices in an initiating method.
+     */
     private String remedy(@Nullable TransactionContext context, String dataSource, boolean participantDataSource) {
         if (units.participants().main().isEmpty()) {
             return "this service has no participant ID. Set assent.participant.id, and annotate the method with"
@@ -72,7 +76,7 @@ public record OutsideWorkErrors(UnitOfWorkTracker units) {
             return "the enclosing local transaction is declared read-only. Remove readOnly = true"
                     + (units.entryInto(context) == EntryPoint.REQUEST ? ", and add @Branch to that method" : "");
         }
-        if (units.entryInto(context) == EntryPoint.NONE) {
+        if (!units.hasEntered(context)) {
             return "it runs on another thread. Run it on the thread that entered the transaction, because only that"
                     + " thread can use the branch";
         }

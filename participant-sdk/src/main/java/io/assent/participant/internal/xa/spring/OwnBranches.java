@@ -20,14 +20,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * The {@link LocalBranches} of a service that is a participant. Through it, the servlet filter and the initiator let a
- * thread work in the service's branches, and prepare or roll them back. The service has one participant for each of its
- * databases, and each call here applies to all of them.
+ * The {@link LocalBranches} of a service that is a participant. The servlet filter and the initiator use it to let a
+ * thread work in the service's branches, and to roll those branches back. The initiator also uses it to prepare them.
+ * The service has one participant for each of its databases, and each method here applies to all of them.
  *
- * @param manager provides the transaction manager whose request-scoped resources are suspended
+ * @param manager provides the transaction manager whose request-scoped resources {@link #enter} suspends
  * @param admission limits the number of request threads that initiate transactions, for {@link #admitInitiator}
- * @param parallelPrepare whether the leading coordinator may prepare the initiator's branches together with those of the
- *     called services, instead of the initiator preparing them first
+ * @param parallelPrepare whether the leading coordinator may prepare the initiator's branches together with those of
+ *     the called services, instead of the initiator preparing them first
  */
 public record OwnBranches(
         UnitOfWorkTracker units,
@@ -47,7 +47,8 @@ public record OwnBranches(
         if (!holdsBranch) {
             all.forEach(participant -> participant.rejectIfHeldElsewhere(context));
         }
-        // The call registers first, so a shutdown either waits for it or has begun before the check below.
+        // The call is registered before the check for a shutdown. A shutdown that begins after the check therefore
+        // waits for the call.
         all.forEach(participant -> participant.drain().register(context));
         Scope registration =
                 () -> all.forEach(participant -> participant.drain().release(context));
@@ -76,8 +77,8 @@ public record OwnBranches(
 
     @Override
     public Scope join(TransactionContext context) {
-        // A thread to which only the context was propagated must not gain access to the branch by joining.
-        boolean threadMayUseBranch = units.entryInto(context) != EntryPoint.NONE;
+        // A thread that has only received the context from another thread must not gain access to the branch.
+        boolean threadMayUseBranch = units.hasEntered(context);
         return threadMayUseBranch ? enter(context) : () -> {};
     }
 
@@ -89,7 +90,8 @@ public record OwnBranches(
      * <ol>
      *   <li>It checks that no entity was modified and never saved, if this is the outermost such method.
      *   <li>It leaves the method's scope, which rolls back any Spring transaction that was left open.
-     *   <li>It restores the request's persistence context. An open transaction would still have occupied its place.
+     *   <li>It restores the request's persistence context. This comes last, because a transaction that was left open
+     *       would still have its own persistence context bound to the thread.
      * </ol>
      */
     @Override
@@ -118,8 +120,9 @@ public record OwnBranches(
     /**
      * Returns the request's persistence context if its entities have yet to be checked, or else null.
      *
-     * <p>An initiator enters once for its method, and again to run any callbacks that the method has registered. If
-     * there are callbacks, the method has therefore ended, and the request's entities were checked at that point.
+     * <p>An initiator calls {@link #enter} before its method, when no callbacks are registered yet, and again to run
+     * the callbacks that the method has registered. Registered callbacks therefore show that the method has ended, and
+     * the request's entities were checked at that point.
      */
     private static @Nullable Object requestSessionToWatch(TransactionContext context, RequestResources request) {
         boolean methodHasEnded = !ContextState.of(context).synchronizations().isEmpty();
@@ -137,7 +140,8 @@ public record OwnBranches(
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
-        // During a shutdown, the web server may refuse the leader's PREPARE, which would abort a running request.
+        // During a shutdown, the branches are prepared here. The web server might refuse the leader's PREPARE, which
+        // would abort the transaction of a running request.
         boolean leftToLeader = parallelPrepare && leaderMustSendPrepare(context) && !isShuttingDown();
         Function<OwnMember, Optional<BranchMember>> forCommit =
                 leftToLeader ? OwnMember::leaveToLeader : OwnMember::prepareForCommit;
@@ -146,12 +150,18 @@ public record OwnBranches(
                 .toList());
     }
 
-    /** Returns whether a called service has yet to vote. If none has to, preparing here saves a round of messages. */
+    /**
+     * Returns whether a called service has yet to vote. If all have voted, preparing the service's own branches here
+     * saves a round of messages.
+     */
     private static boolean leaderMustSendPrepare(TransactionContext context) {
         return ContextState.of(context).commitMembers().stream().anyMatch(member -> member.vote() == null);
     }
 
-    /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */
+    /**
+     * Rolls back the branch in each database, and only logs a failure. An exception would keep the other databases
+     * locked, and would hide the reason for the rollback from the caller.
+     */
     @Override
     public void rollBack(TransactionContext context) {
         for (XaParticipant participant : units.participants().all()) {

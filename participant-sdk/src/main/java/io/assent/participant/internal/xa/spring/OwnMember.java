@@ -16,12 +16,13 @@ import io.assent.protocol.participant.Work;
 import java.util.Optional;
 
 /**
- * Keeps the entry that one of this service's branches has in the transaction's list of <em>members</em>, as seen by one
- * request or initiating method. A called service sends the entry in its response, and an initiator in its commit request.
+ * Maintains the entry for one of this service's branches in a transaction's list of <em>members</em>, the branches that
+ * take part in the commit. Each request or initiating method has its own entry. A called service sends the entry in its
+ * response, and an initiator sends it in the commit request.
  *
- * <p>The entry has the branch's vote, if it has been cast, and a count of calls. If the initiator's count differs from
- * the branch's, a response was lost, and the branch votes NO (rule L8). The entry is stored in the context, so an
- * instance need not be kept.
+ * <p>The entry has the branch's vote, if it has been cast, and a count of calls. The initiator adds up the counts that
+ * it receives. If that sum differs from the number of calls that the branch has executed, a response was lost, and the
+ * branch votes NO (rule L8). The entry is stored in the context, so an instance of this record need not be kept.
  */
 record OwnMember(
         TransactionContext context,
@@ -33,7 +34,7 @@ record OwnMember(
         return ContextState.of(context);
     }
 
-    /** Returns the member that an earlier unit of this context has recorded. */
+    /** Returns the entry that an earlier unit of this context has recorded. */
     Optional<BranchMember> recorded() {
         return state().ownMembers().stream()
                 .filter(member -> member.participant().equals(identity.participant()))
@@ -45,20 +46,23 @@ record OwnMember(
         return state().receivedCall().flatMap(call -> call.live(identity.participant()));
     }
 
-    /** Returns whether a caller further up waits for this call inside the branch, and so holds its connection. */
+    /** Returns whether a direct or indirect caller holds the branch's connection while it waits for this call. */
     boolean isCallerWaitingInBranch() {
         return state().receivedCall()
                 .filter(call -> call.waiting().contains(identity.participant()))
                 .isPresent();
     }
 
-    /** Returns whether this is the transaction's last call, whose response is to carry the branch's vote. */
+    /** Returns whether the caller has marked this as its last call here, so that the response is to carry the vote. */
     boolean isAskedForEarlyVote() {
         return context.protocol().allowsShortcuts()
                 && state().receivedCall().filter(ReceivedCall::prepareNow).isPresent();
     }
 
-    /** Records a unit that has begun. A request counts as one call, and so does each unit of an initiator. */
+    /**
+     * Records a unit that has begun. All units of a received request together count as one call, whereas each unit of
+     * an initiator counts as a call of its own.
+     */
     void recordUnit(LiveBranch branch) {
         state().workBegan(identity.participant());
         Work work = branch.work()
@@ -70,7 +74,7 @@ record OwnMember(
     }
 
     /**
-     * Records that the response may depend on the branch's changes. The branch is then enlisted at the coordinators
+     * Records that the request has used the branch. If the branch may have changes, it is enlisted at the coordinators
      * before the response is sent, so that a lost response cannot hide it from the commit (rule L9).
      */
     void recordUse(LiveBranch branch, Work work) {
@@ -78,8 +82,9 @@ record OwnMember(
     }
 
     /**
-     * Records that a unit has only read, so that it does not cause an enlistment. The caller can then commit without the
-     * response. SQL does not reveal every write, so this applies only to a request with a safe method, such as GET.
+     * Records that a unit has only read, so that the unit does not cause an enlistment and the caller can commit
+     * without the response. A statement can write although its SQL looks like a read, so this method has an effect only
+     * in a request with a safe HTTP method, such as GET.
      */
     void recordOnlyRead(LiveBranch branch) {
         if (state().incoming().isQuery()) {
@@ -105,7 +110,12 @@ record OwnMember(
         state().setRollbackOnly(reason(message));
     }
 
-    /** Returns whether the request is optional, and has postponed this failure until its response. */
+    /**
+     * Tries to postpone the abort for a failure until the status of the response is known. Only an optional call can do
+     * so, and it needs no abort if it responds with an error.
+     *
+     * @return whether the abort has been postponed
+     */
     boolean deferAbort(String message) {
         return state().incoming().deferAbort(reason(message));
     }
@@ -120,9 +130,9 @@ record OwnMember(
     }
 
     /**
-     * Prepares the branch of a called service, and adds its early vote to the response. It gives no vote unless this
-     * service's own coordinators are known to have begun the transaction. Otherwise the headers of an unknown sender
-     * could make a prepared branch hold its locks forever.
+     * Prepares the branch of a called service, and adds its early vote to the response. This method does nothing unless
+     * this service's own coordinators are known to have begun the transaction. Without that check, the headers of an
+     * unknown sender could prepare a branch that no coordinator decides, and that holds its locks forever.
      */
     void prepareBeforeResponse() {
         BranchMember member = recorded().orElse(null);
@@ -145,7 +155,9 @@ record OwnMember(
         return Optional.of(member.withVote(vote.orElse(Vote.NO)));
     }
 
-    /** Returns the initiator's own branch without a vote, so that the leader sends it PREPARE. Empty if there is none. */
+    /**
+     * Returns the initiator's own branch without a vote, so that the leader sends it PREPARE. Empty if there is none.
+     */
     Optional<BranchMember> leaveToLeader() {
         return context.idIfBegun()
                 .flatMap(transaction ->
@@ -153,16 +165,17 @@ record OwnMember(
     }
 
     /**
-     * Stores which group of coordinators began the transaction, and returns whether that has succeeded. Otherwise the
-     * branch must vote NO, because recovery would not find it after a crash.
+     * Stores which group of coordinators began the transaction, and returns whether that has succeeded. If it has
+     * failed, the branch must vote NO, because recovery would not find the branch after a crash.
      */
     private boolean ensureRecoverable(TransactionId transaction) {
         return incarnations.register(transaction);
     }
 
     /**
-     * Prepares the branch and returns its vote, or empty if the branch is gone, has another token or has a running
-     * unit. If it cannot commit for a known reason, the transaction is marked rollback-only with that reason.
+     * Prepares the branch and returns its vote. Returns empty if the branch is gone, has a running unit, or is not the
+     * one that the entry's token identifies. If the result is NO or empty and the reason is known, this method marks
+     * the transaction rollback-only with that reason.
      */
     private Optional<Vote> prepare(TransactionId transaction, BranchMember member) {
         Optional<Vote> vote = branches.find(transaction)

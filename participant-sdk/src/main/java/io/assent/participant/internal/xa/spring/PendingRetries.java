@@ -17,13 +17,14 @@ import org.springframework.dao.OptimisticLockingFailureException;
 /**
  * Remembers, for each request, a {@code @Branch} method that has failed and that a retry annotation may call again.
  *
- * <p>The work of the failed attempt has been undone, and the branch stays open for the retry. If the application catches
- * the exception instead, the transaction would commit without that work. The branch therefore rolls back unless the
- * request's next unit is the retry. An entry is removed before the response is sent. This class is thread-safe.
+ * <p>The work of the failed attempt has been undone, and the branch stays open for the retry. If the application
+ * catches the exception instead, the transaction would commit without that work. The branch therefore rolls back if the
+ * request first begins any other unit in it, or responds without the retry. No entry outlasts the response. This class
+ * is thread-safe.
  */
 final class PendingRetries {
 
-    /** MySQL's driver reports this error as a serialization failure, although a retry can succeed. */
+    /** MySQL's driver reports this error as a serialization failure, although its retry needs no new snapshot. */
     private static final int MYSQL_LOCK_WAIT_TIMEOUT = 1205;
 
     /**
@@ -45,7 +46,10 @@ final class PendingRetries {
         ContextState.of(member.context()).beforeAnswer(() -> abortIfPending(member));
     }
 
-    /** JPA's exception is matched by name, because JPA is optional. SQL state 40001 is a serialization failure. */
+    /**
+     * Returns whether another transaction has changed what the attempt read. JPA's exception is matched by name,
+     * because JPA is optional. SQL state 40001 is a serialization failure.
+     */
     private static boolean isStaleRead(Throwable failure) {
         return failure instanceof OptimisticLockingFailureException
                 || failure.getClass().getName().equals("jakarta.persistence.OptimisticLockException")
@@ -62,7 +66,10 @@ final class PendingRetries {
                         && attempts.remove(context, failed));
     }
 
-    /** Fails the branch if the request continues without having retried its failed attempt. */
+    /**
+     * Fails the branch if the request continues without having retried its failed attempt. An optional call postpones
+     * the abort instead, until the status of its response is known.
+     */
     void abortIfPending(OwnMember member) {
         FailedAttempt failed = attempts.remove(member.context());
         if (failed == null) {

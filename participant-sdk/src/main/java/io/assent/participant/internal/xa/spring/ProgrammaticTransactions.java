@@ -28,8 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The {@link BranchListener} for a transaction manager that {@link ManagerSubclass} can intercept, which is the usual
- * case. It sees the definition of each transaction, whether that comes from an annotation, a {@code TransactionTemplate}
- * or a direct call. It steps in at three of the manager's template methods:
+ * case. It sees the definition of each transaction, whether that comes from an annotation, a
+ * {@code TransactionTemplate} or a direct call. It steps in at three of the manager's template methods:
  *
  * <ul>
  *   <li>{@code doBegin}, to act on the {@link Destination} of a new transaction
@@ -70,7 +70,7 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         return copy;
     }
 
-    /** Keeps the transaction for {@link #begin}, because Spring passes only its definition to {@code doBegin}. */
+    /** Keeps Spring's {@code TransactionExecution} for {@link #begin}, because {@code doBegin} does not receive it. */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
         units.scope().ifPresent(scope -> scope.setAnnounced(transaction));
@@ -99,8 +99,9 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     /**
-     * Returns whether the manager's method can run as it does without the SDK. It cannot while an independent
-     * transaction is open, because the call may be the cleanup that has to close its scope.
+     * Returns whether the intercepted method can run as it does without the SDK. The result is false while any thread
+     * has an open independent transaction, because this call may be the cleanup that must close that transaction's
+     * scope.
      */
     private boolean hasNothingToObserve() {
         return units.position() == WorkPosition.NO_TRANSACTION
@@ -123,8 +124,12 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     /**
-     * Returns whether a transaction joins another and has attributes to apply. Only the outermost joining transaction
-     * applies them, so the SDK's own and that of an initiating method do not count: they would hide those inside them.
+     * Returns whether a transaction joins another, and {@link EnclosingTransaction} should consider its isolation level
+     * and timeout.
+     *
+     * <p>That class applies the attributes of only the outermost joining transaction. A transaction of the SDK or of
+     * the {@code @DistributedTransactional} method itself therefore does not count. It would be the outermost one, and
+     * the attributes of the application's transactions inside it would be ignored.
      */
     private static boolean isJoinByApplication(DefaultTransactionStatus status, TransactionDefinition definition) {
         return status.hasTransaction()
@@ -174,8 +179,9 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     /**
-     * Marks the thread's work as independent until the scope is closed. The request's persistence context gives its
-     * connection back at both ends, because it must change between the branch's connection and the pool's.
+     * Marks the thread's work as independent until the scope is closed. The request's persistence context releases its
+     * connection when the scope opens and when it closes, because it must switch between the branch's connection and
+     * the pool's.
      */
     private Scope beginIndependentWork() {
         requestResources().ifPresent(RequestResources::releaseConnection);

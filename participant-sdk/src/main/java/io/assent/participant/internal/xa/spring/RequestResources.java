@@ -19,8 +19,8 @@ import org.springframework.util.ClassUtils;
  * EntityManager} of Open Session in View. That resource may hold a connection of the application's pool, and work on
  * that connection would commit outside the branch.
  *
- * <p>Before a unit of work or independent work begins, the resource must therefore either give its connection back or be
- * unbound from the thread. An instance has no state of its own.
+ * <p>Before a unit of work or independent work begins, the resource must therefore either give its connection back or
+ * be unbound from the thread. An instance has no state of its own.
  */
 record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
 
@@ -65,15 +65,18 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
     }
 
     /**
-     * Lets a unit use the request's persistence context, as a local transaction would. A resource that cannot change its
-     * connection is set aside instead, until the scope is closed.
+     * Lets a unit use the request's persistence context, as a local transaction would. The persistence context gives
+     * its connection back, so that it can obtain the branch's. A resource that cannot do so is {@linkplain #suspend
+     * suspended} instead, until the scope is closed.
      */
     TransactionContext.Scope lend() {
         Object resource = idle();
         return resource == null || orm.releaseConnection(resource) ? NO_OP : suspend();
     }
 
-    /** Takes the resource off the thread until the scope is closed, so that the work in between gets its own. */
+    /**
+     * Unbinds the resource from the thread until the scope is closed, so that the work inside the scope gets its own.
+     */
     TransactionContext.Scope suspend() {
         boolean inMethodWithoutTransaction = TransactionSynchronizationManager.isSynchronizationActive()
                 && !TransactionSynchronizationManager.isActualTransactionActive();
@@ -81,9 +84,10 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
     }
 
     /**
-     * Also sets aside the connections and sessions of a {@code SUPPORTS} or {@code NOT_SUPPORTED} method. That keeps them
-     * until it returns, and Spring does not suspend them. The inner work needs its own, because only one of the two may
-     * use the branch. Closing the scope closes the inner sessions and restores the outer ones.
+     * Like {@link #unbind}, and also sets aside the connections and ORM sessions of a {@code SUPPORTS} or
+     * {@code NOT_SUPPORTED} method. Such a method keeps them until it returns, and Spring does not suspend them. The
+     * work inside the scope needs its own, because either that work or the method may use the branch, but not both.
+     * Closing the scope closes the inner sessions and restores the outer ones.
      */
     private TransactionContext.Scope unbindWithSessions() {
         List<TransactionSynchronization> outer = removeSessions();

@@ -4,7 +4,6 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.Destination.Fact;
-import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -13,7 +12,10 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Gathers the facts about a transaction that begins on this thread, when {@link Destination#of} tests them. */
+/**
+ * Supplies the facts about a transaction that begins on this thread. Each fact is evaluated only when
+ * {@link Destination#of} tests it.
+ */
 record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, TransactionDefinition definition)
         implements Predicate<Fact> {
 
@@ -23,7 +25,7 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
         return switch (fact) {
             case HAS_CONTEXT -> context != null;
             case HAS_PARTICIPANT -> participant().isPresent();
-            case THREAD_HAS_ENTERED -> units.entryInto(context) != EntryPoint.NONE;
+            case THREAD_HAS_ENTERED -> units.hasEntered(context);
             case OF_INITIATING_METHOD -> SpringTransactions.isOfInitiatingMethod(definition.getName());
             case IN_LOCAL_TRANSACTION ->
                 units.innermost().isPresent() || TransactionSynchronizationManager.isActualTransactionActive();
@@ -46,11 +48,11 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
                         && standard.getTransactionSynchronization()
                                 != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER;
             case IN_BEAN_CREATION -> KnownCaller.BEAN_CREATION.isOnStack();
-            case MAY_RUN_LOCALLY, END_IS_OBSERVABLE -> false; // The hook that knows such a fact adds it.
+            case MAY_RUN_LOCALLY, END_IS_OBSERVABLE -> false; // Unless the caller adds the fact by with().
         };
     }
 
-    /** Adds a fact that only the calling hook knows. Like the others, it is evaluated only when it is tested. */
+    /** Adds a fact that only the calling {@link Destination.Hook} knows. It too is evaluated only when it is tested. */
     Predicate<Fact> with(Fact added, BooleanSupplier holds) {
         return fact -> fact == added ? holds.getAsBoolean() : test(fact);
     }

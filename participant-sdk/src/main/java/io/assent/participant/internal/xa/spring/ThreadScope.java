@@ -31,7 +31,7 @@ final class ThreadScope {
     enum EntryPoint {
         /** A received request, in which only {@code @Branch} methods are units. */
         REQUEST,
-        /** A {@code @DistributedTransactional} method, in which every local transaction is a unit. */
+        /** A {@code @DistributedTransactional} method, in which local transactions are units by default. */
         METHOD,
         /** The thread has not entered the transaction, so it has no scope and cannot use the branch. */
         NONE
@@ -53,12 +53,22 @@ final class ThreadScope {
     /** The Spring transactions that may still be open, innermost first. Their number is limited by the depth of nesting. */
     private final Deque<LocalTransaction> transactions = new ArrayDeque<>(2);
 
+    /**
+     * The isolation level of the {@code @Transactional} method that is being called. A unit whose own definition has no
+     * level opens its branch with this one, because the level cannot change once the branch has run a statement.
+     */
     private Isolation isolation = Isolation.DEFAULT;
 
-    /** The latest transaction that Spring has announced to its listeners, just before it calls {@code doBegin}. */
+    /**
+     * The latest transaction that Spring has announced to its listeners. A unit begins in {@code doBegin}, which
+     * follows the announcement and receives the transaction's definition, but not this object.
+     */
     private @Nullable TransactionExecution announced;
 
-    /** Null except in the scope of the outermost method. {@link InitiatorSessionInterceptor} restores one of them. */
+    /**
+     * Spring's thread-bound resources when the outermost initiating method was called, or null in any other scope.
+     * {@link InitiatorSessionInterceptor} finds the request's persistence context among them.
+     */
     private @Nullable Map<Object, Object> resourcesAtEntry;
 
     /** Whether the thread has begun a read. The rows that it has read can outlast the read and the branch. */
@@ -135,7 +145,6 @@ final class ThreadScope {
         return Optional.ofNullable(resourcesAtEntry);
     }
 
-    /** Keeps the transaction that Spring has announced to its listeners, until its definition is known. */
     void setAnnounced(TransactionExecution transaction) {
         announced = transaction;
     }

@@ -12,9 +12,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Creates the listeners for {@code @TransactionalEventListener} methods. Spring drops an event that is published
- * outside a local transaction. If a {@code @DistributedTransactional} method publishes it, these listeners receive it
- * at the corresponding phase of the distributed transaction instead.
+ * Creates the listeners for {@code @TransactionalEventListener} methods. Spring's own listeners drop an event that is
+ * published outside a local transaction. If the method that initiates a distributed transaction publishes such an
+ * event, these listeners instead receive it at the corresponding phase of that transaction.
  */
 public final class TransactionalEvents extends RestrictedTransactionalEventListenerFactory {
 
@@ -28,7 +28,7 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
 
     @Override
     public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
-        ApplicationListener<?> unused = super.createApplicationListener(beanName, type, method); // Validates it.
+        ApplicationListener<?> unused = super.createApplicationListener(beanName, type, method); // For its checks.
         return new Listener(beanName, type, method, units);
     }
 
@@ -49,6 +49,8 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
             } else if (context.isInitiated() && ContextState.of(context).isActiveOnThisThread()) {
                 synchronizationsFor(event).forEach(context::registerSynchronization);
             } else if (isInDistributedMethod(context) && !isDefaultExecution()) {
+                // This thread cannot register the listener with the transaction, and the listener has no
+                // fallbackExecution that would let Spring call it at once.
                 throw ErrorMessages.illegalState(
                         "The event for " + getListenerId() + " would be dropped, because " + explainDrop(context));
             } else {
@@ -63,8 +65,8 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
         }
 
         /**
-         * Returns whether a {@code @DistributedTransactional} method publishes the event. It expects a delivery even if
-         * it has only joined the transaction, which this thread then cannot provide.
+         * Returns whether a {@code @DistributedTransactional} method publishes the event. This includes a method that
+         * has only joined the transaction, because it also expects its events to be delivered.
          */
         private boolean isInDistributedMethod(TransactionContext context) {
             return units.position() == WorkPosition.BETWEEN_UNITS
@@ -84,8 +86,8 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
         }
 
         /**
-         * Returns the callbacks that Spring would register for the event in a local transaction. It pretends that one is
-         * active, lets Spring register them, and takes them off the thread again.
+         * Returns the callbacks that Spring would register for the event in a local transaction. This method marks a
+         * transaction as active, lets Spring register the callbacks, and removes them from the thread again.
          */
         private List<TransactionSynchronization> synchronizationsFor(ApplicationEvent event) {
             boolean wasSynchronizing = TransactionSynchronizationManager.isSynchronizationActive();

@@ -19,12 +19,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * The {@link TransactionSynchronization}s that the application has registered in one unit of work. They run once the
- * outcome is known, often on another thread. This class therefore also keeps what they expect of their thread: values
- * such as the user, and the resources that the application has bound with {@code bindResource} during the unit.
+ * The {@link TransactionSynchronization}s that the application has registered in one unit of work. These callbacks run
+ * once the outcome is known, often on another thread. This class therefore also keeps the thread-bound state that they
+ * need: values such as the user, and the resources that the application has bound with {@code bindResource} during the
+ * unit.
  *
- * <p>Such a resource is usually unbound in {@code afterCompletion}, which runs only once the outcome is known. It is
- * therefore taken off the unit's thread, where later transactions would find it, and is bound again for the callbacks.
+ * <p>The application usually unbinds such a resource in {@code afterCompletion}, which is delayed until the outcome.
+ * Meanwhile, later transactions on the unit's thread would find the resource. This class therefore unbinds it when the
+ * unit's Spring transaction ends, and binds it again while the callbacks run.
  */
 final class UnitCallbacks implements TransactionSynchronization {
 
@@ -36,7 +38,9 @@ final class UnitCallbacks implements TransactionSynchronization {
     private final Map<Object, Object> resources = new HashMap<>();
     private final Thread unitThread = Thread.currentThread();
 
-    /** The keys of the resources that were already bound when the application's code began. Those stay on the thread. */
+    /**
+     * The keys of the resources that were already bound when the application's code began. Those stay on the thread.
+     */
     private Set<Object> earlierKeys = Set.of();
 
     /** Runs a callback with the values of the unit's thread. */
@@ -51,7 +55,9 @@ final class UnitCallbacks implements TransactionSynchronization {
         this.context = context;
     }
 
-    /** Makes the callbacks see a rollback, even if the branch commits. */
+    /**
+     * Records that the unit's work has been undone, so that the callbacks see a rollback even if the branch commits.
+     */
     void markUndone() {
         undone = true;
     }
@@ -65,17 +71,18 @@ final class UnitCallbacks implements TransactionSynchronization {
     }
 
     /**
-     * Captures Spring's own values of this thread, and those that the application has declared.
+     * Captures this thread's values for the callbacks: Spring's own, and those of the {@code ActionContext} beans.
      *
-     * @param carrier captures the declared values in an executor that applies them, or is empty if there are none
-     * @param selectedData whether the unit has selected a schema or role, and so seems to have a tenant
+     * @param carrier supplies an executor that runs tasks with the current values of those beans, or is empty if the
+     *     application has no such bean
+     * @param selectedTenant whether the unit has selected a schema or role, and so seems to have a tenant
      */
-    void carryThreadValues(Optional<Supplier<Executor>> carrier, boolean selectedData) {
-        mayLoseTenant = selectedData && carrier.isEmpty();
+    void carryThreadValues(Optional<Supplier<Executor>> carrier, boolean selectedTenant) {
+        mayLoseTenant = selectedTenant && carrier.isEmpty();
         if (!callbacks.isEmpty()) {
-            Executor declared = carrier.isPresent() ? carrier.get().get() : Runnable::run;
+            Executor ofBeans = carrier.isPresent() ? carrier.get().get() : Runnable::run;
             Executor ofSpring = SpringThreadValues.carry();
-            withThreadValues = task -> ofSpring.execute(() -> declared.execute(task));
+            withThreadValues = task -> ofSpring.execute(() -> ofBeans.execute(task));
         }
     }
 
@@ -94,7 +101,7 @@ final class UnitCallbacks implements TransactionSynchronization {
                 Set.copyOf(TransactionSynchronizationManager.getResourceMap().keySet());
     }
 
-    /** Unbinds the resources that were bound during the transaction. */
+    /** Unbinds the resources that were bound during the transaction, and retains them for the callbacks. */
     void takeResources() {
         if (!callbacks.isEmpty()) {
             resources.putAll(TransactionSynchronizationManager.getResourceMap());
@@ -118,7 +125,7 @@ final class UnitCallbacks implements TransactionSynchronization {
                 context.idIfBegun().orElse(null)));
     }
 
-    /** Runs callbacks with the unit's resources bound, and then gives the thread its own back. */
+    /** Runs callbacks with the unit's resources and values, and then restores the current thread's own resources. */
     private void withResources(Runnable action) {
         List<Object> keys = List.copyOf(resources.keySet());
         swap(keys);

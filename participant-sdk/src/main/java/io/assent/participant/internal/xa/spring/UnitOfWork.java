@@ -30,9 +30,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * <p>A unit normally enters its branch when it begins. The unit of an initiating method itself does so on first use,
  * so that a method that only calls other services holds no connection and adds no branch to the transaction.
  *
- * <p>Three things can keep its work from committing. A <em>failure</em> is an exception of its method. An <em>error</em> is
- * an SQL error that the method may have caught, after which the branch is checked for damage. A <em>violation</em>, such as a
- * write in a read-only method, forbids the commit although the method has returned.
+ * <p>Three things can keep its work from committing. A <em>failure</em> is an exception of its method. An
+ * <em>error</em> is an SQL error that the method may have caught, after which the branch is checked for damage. A
+ * <em>violation</em>, such as a write in a read-only method, forbids the commit although the method has returned.
  *
  * <p>An instance is confined to its thread, except for {@link #cancel} and {@link #disconnect}.
  */
@@ -282,7 +282,9 @@ final class UnitOfWork implements LiveBranch.Unit {
         ofBranchMethod = true;
     }
 
-    /** Returns whether {@link BranchInterceptor} begins and ends the unit. Any other ends with its Spring transaction. */
+    /**
+     * Returns whether {@link BranchInterceptor} begins and ends the unit. Any other ends with its Spring transaction.
+     */
     boolean isOfBranchMethod() {
         return ofBranchMethod;
     }
@@ -320,7 +322,7 @@ final class UnitOfWork implements LiveBranch.Unit {
      *
      * @throws IllegalTransactionStateException if the retry would fail for the same reason as the attempt
      */
-    void prepareRetry(PendingRetries.FailedAttempt failed) {
+    void beforeRetry(PendingRetries.FailedAttempt failed) {
         if (!access.readsFromSnapshot()) {
             return;
         }
@@ -350,11 +352,11 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /**
-     * Ensures that the callbacks can run after the outcome. An initiator with callbacks opens its branch even without SQL,
-     * because a branch learns the outcome even if the response to the commit request is lost.
+     * Ensures that the callbacks can run after the outcome. An initiator with callbacks opens its branch even without
+     * SQL, because a branch learns the outcome even if the response to the commit request is lost.
      */
-    void prepareCallbacks(Optional<Supplier<Executor>> carrier) {
-        callbacks.carryThreadValues(carrier, access.hasSelectedData());
+    void setUpCallbacks(Optional<Supplier<Executor>> carrier) {
+        callbacks.carryThreadValues(carrier, access.hasSelectedTenant());
         if (!context.isInitiated()) {
             callbacks.requireAnyThread(); // In a called service, they run after the response, on another thread.
         } else if (!callbacks.isEmpty()) {
@@ -388,7 +390,7 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Frees the branch for the next unit. If work of this one is missing, the whole branch rolls back. */
     private boolean leave(LiveBranch branch, ResourceBranch resource) {
-        if (access.mayHaveLeftState()) {
+        if (access.mayHaveLeftSessionState()) {
             resource.preventReuse();
         }
         boolean undone = state == State.UNDONE;
@@ -430,7 +432,7 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /**
      * Ensures that an optional call, which its caller can commit without, leaves no work behind if it fails. A failed
-     * unit is undone now. A successful one is undone before an error response, or now if that is already prepared.
+     * unit is undone now. A successful unit is undone when the call fails later, or now if the call has already failed.
      */
     private void undoNowOrOnError(OptionalWork call, BooleanSupplier inLaterUnit) {
         // A method that has returned despite a violation is not undone. It aborts the transaction, as in any call.

@@ -20,13 +20,14 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Begins and ends the units of work of each thread, and computes its {@link WorkPosition} from them.
+ * Begins and ends the units of work of each thread, and computes the thread's {@link WorkPosition} from them.
  *
  * <p>A transaction's context may be propagated to other threads, but its branch is not. Only the thread on which the
  * request or the initiating method entered the transaction may work in the branch.
  *
- * <p>A thread's units form a stack, with at most one unit for each database. The <em>innermost</em> unit is on top. It is
- * also the <em>active</em> one, unless Spring has suspended its transaction. One instance serves the whole application.
+ * <p>That thread has a {@link ThreadScope}, in which its units form a stack with at most one unit for each database.
+ * The <em>innermost</em> unit is on top. It is also the <em>active</em> one, unless Spring has suspended its
+ * transaction. One tracker serves the whole application.
  */
 public final class UnitOfWorkTracker {
 
@@ -37,7 +38,8 @@ public final class UnitOfWorkTracker {
      * Marks work that the application has declared independent of the transaction's outcome.
      *
      * @param context the transaction in which the work runs
-     * @param unit the unit that had already begun, if any. The work of a later unit is part of the branch again
+     * @param unit the innermost unit when the independent work began, or null. A unit that begins later is not
+     *     independent, and works in the branch
      */
     private record IndependentScope(
             TransactionContext context, @Nullable UnitOfWork unit) {
@@ -76,7 +78,8 @@ public final class UnitOfWorkTracker {
         if (independent != null && independent.appliesTo(context, unit)) {
             return WorkPosition.INDEPENDENT;
         }
-        // TransactionContext.suspend() affects only calls, so a unit takes precedence over a missing context.
+        // TransactionContext.suspend() does not suspend a unit, whose work stays in the branch. The unit is therefore
+        // checked before the context.
         if (unit != null) {
             return unit.isSuspended() ? WorkPosition.SUSPENDED_UNIT : WorkPosition.IN_UNIT;
         }
@@ -93,8 +96,8 @@ public final class UnitOfWorkTracker {
     /**
      * Returns whether {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has made this thread's work independent.
      *
-     * <p>{@link #position} cannot include this. Finding out why a unit is suspended can fetch a connection, for which the
-     * data source would ask for the position again.
+     * <p>{@link #position} cannot report why a unit is suspended. Finding that out can fetch a connection, and the data
+     * source would then call {@code position} recursively.
      */
     public boolean isDeclaredIndependent() {
         return switch (position()) {
@@ -104,7 +107,10 @@ public final class UnitOfWorkTracker {
         };
     }
 
-    /** Returns whether independent work has suspended a unit or an initiating method, rather than only a request. */
+    /**
+     * Returns whether this thread's work is independent and runs inside a unit or an initiating method, whose
+     * transaction it has suspended. Returns false for independent work in a request that has neither.
+     */
     public boolean hasSuspendedTransaction() {
         return isDeclaredIndependent()
                 && (innermost().isPresent() || entryInto(TransactionContext.current()) == EntryPoint.METHOD);
@@ -113,6 +119,11 @@ public final class UnitOfWorkTracker {
     /** Returns the way in which this thread has entered the transaction. */
     EntryPoint entryInto(@Nullable TransactionContext context) {
         return scopeOf(context).map(ThreadScope::entry).orElse(EntryPoint.NONE);
+    }
+
+    /** Returns whether this thread runs a received request or an initiating method of the transaction. */
+    boolean hasEntered(@Nullable TransactionContext context) {
+        return entryInto(context) != EntryPoint.NONE;
     }
 
     /** Returns the state of this thread's innermost request or initiating method. */
@@ -132,14 +143,15 @@ public final class UnitOfWorkTracker {
     }
 
     /**
-     * Returns what carries a thread's values, such as the tenant, to its after-commit callbacks. Each call of the
-     * supplier captures the current values in an executor. Empty if the application has no {@code ActionContext} bean.
+     * Returns the carrier that takes a thread's values, such as the tenant, to its after-commit callbacks, or empty if
+     * the application has no {@code ActionContext} bean. Each call of the carrier captures the current values, and
+     * returns an executor that runs tasks with them.
      */
     Optional<Supplier<Executor>> contextCarrier() {
         return contextCarrier.get();
     }
 
-    /** Returns the access of this thread's active unit to its branch. */
+    /** Returns the {@link BranchAccess} of this thread's active unit. */
     public Optional<BranchAccess> activeAccess() {
         return active().map(UnitOfWork::access);
     }
@@ -192,7 +204,10 @@ public final class UnitOfWorkTracker {
         };
     }
 
-    /** Hides this thread's transaction and unit until the scope is closed. The unit must not be used meanwhile. */
+    /**
+     * Hides this thread's {@link ThreadScope}, with its units, until the result is closed. Those units must not be used
+     * meanwhile. The {@link TransactionContext} must be suspended separately.
+     */
     public Scope suspend() {
         ThreadScope before = THREAD_SCOPE.get();
         THREAD_SCOPE.remove();
@@ -211,7 +226,7 @@ public final class UnitOfWorkTracker {
             PlatformTransactionManager manager,
             boolean readOnly,
             Isolation isolation) {
-        prepareForUnit(participant, context, manager);
+        makeReadyForUnit(participant, context, manager);
         UnitOfWork unit = newUnit(participant, context, manager);
         unit.enter(readOnly, isolation);
         if (ContextState.of(context).incoming().optionalWork().isPresent()) {
@@ -223,18 +238,19 @@ public final class UnitOfWorkTracker {
 
     /** Begins a writing unit with the default isolation level, which enters the branch on first use. */
     UnitOfWork beginLazily(XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
-        prepareForUnit(participant, context, manager);
+        makeReadyForUnit(participant, context, manager);
         UnitOfWork unit = newUnit(participant, context, manager);
-        // Begins the transaction now. At the first statement, a data access library would wrap a failure to do so.
+        // Begins the distributed transaction at the coordinator now. If that failed only at the first statement, a data
+        // access library would wrap the exception.
         TransactionId unused = context.id();
         requireScope(context).addUnit(unit);
         return unit;
     }
 
     /** Checks that a unit of the participant can begin on this thread, and deals with what earlier work has left. */
-    private void prepareForUnit(
+    private void makeReadyForUnit(
             XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
-        if (entryInto(context) == EntryPoint.NONE || unitOf(participant).isPresent()) {
+        if (!hasEntered(context) || unitOf(participant).isPresent()) {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
         participant.requireEndpoint();
@@ -242,13 +258,14 @@ public final class UnitOfWorkTracker {
             // The request's persistence context must change to the branch's connection.
             participant.requestResources(manager).releaseConnection();
         }
-        // A retry has already removed its failed attempt. If one remains, the branch would commit without its work.
+        // If this unit is the retry of a failed method, that failure is no longer pending. A failure that is still
+        // pending has not been retried, and the branch would commit without the method's work.
         participant.retries().abortIfPending(participant.memberIn(context));
     }
 
     private UnitOfWork newUnit(
             XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
-        // Only the transaction of another participant can enclose a unit.
+        // Only a local transaction of another participant can enclose a unit, so a single participant skips the search.
         List<Object> enclosing =
                 participants().all().size() > 1 ? participants().resourcesInTransactions() : List.of();
         return new UnitOfWork(
@@ -268,7 +285,8 @@ public final class UnitOfWorkTracker {
         requireScope(unit.context()).removeUnit(unit);
         BooleanSupplier inLaterUnit = () -> unitOf(unit.owner()).isPresent();
         boolean canCommit = unit.end(inLaterUnit);
-        // If the unit's work is in the branch, that has taken the callbacks. Any that remain must see a rollback now.
+        // If the unit's work is in the branch, the branch has taken over the callbacks. Callbacks that remain belong to
+        // work that will not commit, so they see a rollback now.
         UnitCallbacks rolledBack = unit.drainCallbacks();
         if (!rolledBack.isEmpty()) {
             // As after a local rollback, a transaction that a callback begins is independent.
@@ -281,8 +299,8 @@ public final class UnitOfWorkTracker {
     }
 
     /**
-     * Ends the innermost unit if its Spring transaction has completed. A unit outside {@code @Branch} normally ends when
-     * the manager releases the connection, but a manager may keep that after the transaction.
+     * Ends the innermost unit if its Spring transaction has completed. A unit outside {@code @Branch} normally ends
+     * when the manager releases the connection, but a manager may keep the connection after the transaction.
      */
     void endCompletedUnit() {
         innermost()
@@ -296,7 +314,8 @@ public final class UnitOfWorkTracker {
     }
 
     /**
-     * Returns the access of the participant's unit, if work on this thread belongs to that unit or to one inside it.
+     * Returns the {@link BranchAccess} of the participant's unit, if this thread works in that unit or in one inside
+     * it.
      */
     public Optional<BranchAccess> activeAccess(String participant) {
         return position() == WorkPosition.IN_UNIT
@@ -340,8 +359,8 @@ public final class UnitOfWorkTracker {
     }
 
     /**
-     * Returns the participant's unit if it is the active one or encloses that. Spring suspends the callbacks of an
-     * enclosing unit, but its connection stays bound to the thread.
+     * Returns the participant's unit if it is the active unit or encloses the active unit. Spring suspends the
+     * callbacks of an enclosing unit, but that unit's connection stays bound to the thread.
      */
     Optional<UnitOfWork> activeUnitOf(XaParticipant participant) {
         return active().flatMap(innermost -> unitOf(participant)

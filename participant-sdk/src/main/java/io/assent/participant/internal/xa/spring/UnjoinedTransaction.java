@@ -14,12 +14,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Checks the commit of a read-write Spring transaction that runs inside a distributed transaction but outside its branch,
- * as a plain {@code @Transactional} method does in a received request.
+ * Checks the commit of a read-write Spring transaction that runs inside a distributed transaction but outside its
+ * branch, as a plain {@code @Transactional} method does in a received request.
  *
- * <p>Such a transaction commits at once, so a change would survive an abort. It is harmless on a data source that the SDK
- * intercepts, because that rejects each write. With any other resource, the SDK cannot know whether it has written, and
- * rejects the commit.
+ * <p>Such a transaction commits at once, so its changes would survive an abort of the distributed transaction. The
+ * commit is harmless on a data source that the SDK intercepts, because that data source rejects each write. With any
+ * other resource, the SDK cannot know whether the transaction has written, and rejects the commit.
  */
 final class UnjoinedTransaction implements TransactionSynchronization {
 
@@ -30,6 +30,8 @@ final class UnjoinedTransaction implements TransactionSynchronization {
     private final String managerName;
     private final PlatformTransactionManager manager;
     private final TransactionExecution transaction;
+
+    /** The resources that the thread had once the transaction had begun. {@link ForeignResources} ignores them. */
     private final List<Object> enclosingResources =
             List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
 

@@ -24,9 +24,11 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * The participant of one of this service's databases, as the Spring integration sees it. It has at most one branch in
- * each distributed transaction. It lets units of work and queries into that branch, and answers questions about it. This
- * class is thread-safe.
+ * Gives the Spring integration access to the branches in one of this service's databases. Each database is one
+ * participant, which has at most one branch in each distributed transaction. This class admits units of work and
+ * queries to that branch, and reports the branch's state. It is thread-safe.
+ *
+ * <p>A <i>member</i> is the entry that represents the branch in a response or a commit request (see {@link OwnMember}).
  */
 public final class XaParticipant {
 
@@ -96,16 +98,16 @@ public final class XaParticipant {
         return new RequestResources(manager, binding.orm().get());
     }
 
-    /** Returns the work of the transaction's branch, if this instance holds one. */
+    /** Returns the token, call count and state of the transaction's branch, if this instance has work in it. */
     Optional<Work> workIn(TransactionContext context) {
         return context.idIfBegun().flatMap(branches::find).flatMap(LiveBranch::work);
     }
 
-    /** Returns whether the transaction's branch here has changed the rows behind a part of a cache. */
+    /** Returns whether the branch's ended units have changed the rows behind a part of the second-level cache. */
     boolean hasChangedCached(TransactionContext context, Object part) {
         return context.idIfBegun()
                 .flatMap(branches::find)
-                .filter(branch -> branch.endedUnits().haveChangedCached(part))
+                .filter(branch -> branch.endedUnits().haveChangedRowsOf(part))
                 .isPresent();
     }
 
@@ -115,9 +117,15 @@ public final class XaParticipant {
     }
 
     /**
-     * Lends the branch's connection to a query outside a unit. Returns empty if the query is to use the pool instead.
-     * That is the case if there is no work to see, if a caller holds the connection while it waits for this request, or
-     * if the query belongs to the creation of a bean.
+     * Lends the branch's connection to a query outside a unit.
+     *
+     * <p>Returns empty if the query must use the application's pool instead, which is the case if:
+     *
+     * <ul>
+     *   <li>there is no branch with work that the query could see
+     *   <li>a caller further up the call chain holds the branch's connection while it waits for this request
+     *   <li>Spring is creating a bean, whose queries belong to the application's startup and not to the transaction
+     * </ul>
      */
     Optional<BranchRead> beginRead(TransactionContext context) {
         TransactionId transaction = context.idIfBegun().orElse(null);
@@ -133,14 +141,14 @@ public final class XaParticipant {
         Optional<BranchRead> read =
                 KnownCaller.BEAN_CREATION.isOnStack() ? Optional.empty() : branch.beginRead(context.deadline());
         if (read.isPresent()) {
-            // Even a read makes the branch enlist. A retried request may succeed only because it finds the row that an
-            // earlier call has written, and the initiator may never have received that call's response.
+            // Even a read enlists a branch that has changes. A retried request may succeed merely by finding the row
+            // that an earlier call has written, and the initiator may never have received that call's response.
             branch.work().ifPresent(work -> member.recordUse(branch, work));
         }
         return read;
     }
 
-    /** Throws while this instance does not know its own URL, without which a branch could not be reported. */
+    /** Throws if this instance does not know its own URL yet, because a branch's member must contain that URL. */
     void requireEndpoint() {
         String unused = identity.endpoint().get();
     }
@@ -154,6 +162,7 @@ public final class XaParticipant {
     void admit(LiveBranch.Unit unit, TransactionContext context, boolean readOnly, Isolation isolation) {
         TransactionId transaction = context.id();
         OwnMember member = memberIn(context);
+        // Null unless an earlier unit of the same request or initiator has already recorded the member.
         BranchMember earlier = member.recorded().orElse(null);
         checkCanWork(member, earlier, transaction);
         if (branches.find(transaction).isEmpty()) {
@@ -188,14 +197,15 @@ public final class XaParticipant {
     }
 
     private void voteEarly(OwnMember member) {
-        // A failed attempt without a retry must abort first, or the branch would vote YES without its work.
+        // If a @Branch method has failed and has not been retried, its work has been undone. The branch must then abort
+        // first, or it would vote YES without that work.
         retries.abortIfPending(member);
         member.prepareBeforeResponse();
     }
 
     /**
-     * Returns the token of the branch in which the transaction has already worked, or null if none is known. If the
-     * branch here has another token, that work has been lost, as in a restart.
+     * Returns the token (the random identifier) of the branch in which the transaction has already worked, or null if
+     * none is known. If the branch in this instance has another token, that work has been lost, as in a restart.
      */
     private static @Nullable String expectedToken(OwnMember member, @Nullable BranchMember earlier) {
         return earlier != null

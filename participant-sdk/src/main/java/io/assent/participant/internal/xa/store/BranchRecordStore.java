@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The <i>tombstone</i> (F3) records that the branch has aborted. It has the same primary key in the {@link
  *       BranchTable}, so a database holds at most one of the two.
  *   <li>The <i>pre-commit record</i> (F4) in {@code assent_known} is for three-phase commit. It records that the
- *       decision is known to be commit, and which members it covers.
+ *       decision is <i>known</i> to be commit, and which members the decision covers.
  * </ul>
  *
  * <p>A <i>horizon</i> is the ID up to which the coordinators have forgotten their transactions. {@link DatabaseLedger}
@@ -115,7 +115,10 @@ public final class BranchRecordStore {
         return Obstacle.FAILED;
     }
 
-    /** Reads the row that has made an insert fail, and reports it only once a failover cannot lose it. */
+    /**
+     * Reads the row that has made an insert fail. It reports the row only after {@link #awaitReplication}, because a
+     * failover of the database could otherwise lose a row that has been reported.
+     */
     private Obstacle obstacleOfExistingRow(TransactionId transaction) {
         try {
             Optional<RecordedOutcome> found = row(transaction);
@@ -142,7 +145,10 @@ public final class BranchRecordStore {
         return Sql.text(branch, query, transaction.toString(), participant).isPresent();
     }
 
-    /** Returns the query of {@link #isVisibleInBranch} without parameters, for a prepare that includes it. */
+    /**
+     * Returns the query with which {@link #isVisibleInBranch} checks that the branch is intact. The values are part of
+     * the text, so that the query can be sent together with the XA prepare. The engine must have such a query.
+     */
     public String intactQuery(TransactionId transaction) {
         return Objects.requireNonNull(traits.intactQuery()).apply(branchTable.branchRowQuery(transaction));
     }
@@ -180,11 +186,12 @@ public final class BranchRecordStore {
     }
 
     /**
-     * Returns true only if every writing branch that the transaction opened before this call has ended. An
-     * action must not be confirmed or cancelled before that (rule R3).
+     * Returns true only if every writing branch that the transaction opened before this call has ended. An action, such
+     * as a call to a payment API, must not be confirmed or cancelled before its branch has ended (rule R3).
      *
-     * <p>Such a branch holds its row's key until it ends. A committed row or a free key is therefore proof. The test
-     * for a free key is an insert that is rolled back, so it is also valid below the horizon and aborts nothing.
+     * <p>A writing branch holds the lock on its row's key until it ends. A committed row or a free key therefore proves
+     * the end. This method tests for a free key by inserting a tombstone and rolling the insert back. The test thus
+     * aborts no branch, and is also valid below the horizon.
      *
      * @throws SQLException if the database cannot be queried at the moment
      */
@@ -259,8 +266,8 @@ public final class BranchRecordStore {
     }
 
     /**
-     * Adds the members to an existing pre-commit record that lacks them, and returns whether the record is durable. It
-     * lacks them if it was written after an outcome lookup, which does not return them.
+     * Adds the members to an existing pre-commit record that lacks them, and returns whether the record is durable. A
+     * record lacks the members if it was written after an outcome lookup, whose response does not list them.
      */
     private boolean addMissingMembers(TransactionId transaction, String members) {
         try {
@@ -312,8 +319,8 @@ public final class BranchRecordStore {
      * acknowledgement of any later commit covers that write. This method therefore commits a <i>barrier</i>, which is
      * the insertion and deletion of a row.
      *
-     * <p>The row's key depends on the transaction. While one barrier waits for the standby, a retry thus fails on its
-     * lock, instead of leaving another session waiting at the server.
+     * <p>All barriers of one transaction use the same key. While one barrier waits for the standby, a retry thus fails
+     * with a lock timeout, instead of leaving another session waiting at the server.
      *
      * @throws SQLException if the database does not acknowledge the commit in time
      */
@@ -341,11 +348,11 @@ public final class BranchRecordStore {
      */
     public int forget(String horizon) throws SQLException {
         // A horizon covers the IDs of one incarnation of a group, which share a prefix.
-        String first = horizon.substring(0, TransactionId.INCARNATION_TEXT_LENGTH)
+        String lowestId = horizon.substring(0, TransactionId.INCARNATION_TEXT_LENGTH)
                 + "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
         int deleted = 0;
         for (String table : List.of(branchTable.name(), knownTable)) {
-            deleted += deleteRange(table, first, horizon);
+            deleted += deleteRange(table, lowestId, horizon);
         }
         return deleted;
     }
@@ -358,7 +365,7 @@ public final class BranchRecordStore {
         int count;
         do {
             // The IDs are read in a transaction of their own. If the delete shared the snapshot of that read, it could
-            // conflict with another instance's.
+            // conflict with a concurrent delete by another instance.
             List<String> ids = transactions.read(
                     connection -> Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, last));
             count = ids.isEmpty() ? 0 : transactions.run(connection -> deleteBatch(connection, table, ids));

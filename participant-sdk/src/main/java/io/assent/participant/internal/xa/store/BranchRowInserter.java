@@ -16,31 +16,34 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.Optional;
 
 /**
- * Inserts the branch row inside a branch for {@link BranchRecordStore}, and checks that the transaction has not
- * expired.
+ * Inserts the branch row for {@link BranchRecordStore}, on the branch's own connection, and checks that the transaction
+ * has not expired.
  *
- * <p>A late call must not reopen a branch that has committed. Normally the existing row makes its insert fail, but the
- * rows up to the <i>horizon</i> are deleted. The horizon is stored before that deletion, so a check that follows the
- * insert always finds it (rule P7). The isolation level decides how this is done:
+ * <p>A late call must not reopen a branch that has committed. Normally, its insert fails on the existing row. However,
+ * the rows are deleted up to the <i>horizon</i>, the point up to which all transactions have expired. The horizon is
+ * stored before that deletion, so a check that follows the insert always finds it (rule P7). The isolation level
+ * decides where the check runs:
  *
  * <ul>
- *   <li>If each statement sees the latest data, the check runs in the branch.
- *   <li>Otherwise it runs on another connection. In the branch, it could read an older snapshot, or take the snapshot
- *       before the application has taken its locks.
- *   <li>On an engine with a {@link PipelinedInsert}, even the INSERT takes the snapshot, so {@link #insertOrDefer}
- *       postpones it.
+ *   <li>If each statement sees the latest committed data, the check runs in the branch.
+ *   <li>Otherwise it runs on another connection. In the branch, it could read a snapshot that predates the horizon, or
+ *       take the branch's snapshot before the application has taken its locks.
  * </ul>
  *
- * <p>Each insert returns {@link Obstacle#FORGOTTEN} or empty, and throws if the key is taken or locked.
+ * <p>In the second case, even the INSERT takes the snapshot if the dialect is a {@link PipelinedInsert}, as
+ * PostgreSQL's is. {@link #insertOrDefer} then postpones the insert.
+ *
+ * <p>Each insert method returns {@link Obstacle#FORGOTTEN} if the transaction has expired, and otherwise empty. It
+ * throws if the row's key is taken or locked.
  *
  * @param outside runs queries on connections that belong to no branch
  */
 record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits traits, LocalTransactions outside) {
 
-    /** Inserts the row now. */
+    /** Inserts the row immediately, in a branch that may already have run statements. */
     Optional<Obstacle> insert(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
-            Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.LATER);
+            Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.NOT_FIRST);
             boolean mayHaveMissedHorizon = obstacle.isEmpty() && !seesLatest(branch);
             return mayHaveMissedHorizon ? checkHorizonOutside(transaction) : obstacle;
         }
@@ -49,8 +52,9 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
     }
 
     /**
-     * Inserts the row of a branch that has run no statement. If the INSERT would take the branch's snapshot, it is only
-     * tried and rolled back now, and the session repeats it before the application's first query (rule P3).
+     * Inserts the row of a branch that has run no statement. If the INSERT would take the branch's snapshot, this
+     * method runs it only as a trial and rolls it back. The branch's {@link XaSession} then inserts the row before the
+     * application's first query (rule P3).
      */
     Optional<Obstacle> insertOrDefer(Connection branch, TransactionId transaction) throws SQLException {
         if (!(dialect instanceof PipelinedInsert pipeline)) {
@@ -67,10 +71,12 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
     /** Lets the session insert the row before its first query, and again if a rollback to a savepoint removes it. */
     private void deferInsert(PipelinedInsert pipeline, Connection branch, TransactionId transaction)
             throws SQLException {
-        // The first insert takes the snapshot, which shows any horizon that has freed the key. Its check can therefore
-        // run in the branch.
+        // The first insert takes the snapshot. If an earlier row with this key has been deleted, the snapshot contains
+        // the horizon that allowed the deletion. The check can therefore run in the branch.
         JdbcCall firstInsert = deferred(
-                branch, transaction, connection -> insertPipelined(pipeline, connection, transaction, Timing.LATER));
+                branch,
+                transaction,
+                connection -> insertPipelined(pipeline, connection, transaction, Timing.NOT_FIRST));
         // A rollback to a savepoint keeps the snapshot, which may be old by then. A later insert therefore checks the
         // horizon on another connection too.
         JdbcCall reinsert = deferred(branch, transaction, connection -> insert(connection, transaction));
@@ -82,7 +88,7 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
             Connection branch, TransactionId transaction, LocalTransactions.Work<Optional<Obstacle>> insert) {
         return () -> {
             if (!succeeds(insert, branch)) {
-                // Without the cause, because the application would take it for a conflict of its own statement.
+                // The cause is left out, because the application would take it for a conflict of its own statement.
                 throw new SQLTransactionRollbackException(
                         "The branch of " + transaction
                                 + " has been ended or opened elsewhere since this call began. Retry the"

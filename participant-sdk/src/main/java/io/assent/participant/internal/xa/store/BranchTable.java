@@ -11,14 +11,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The statements for one participant's rows in {@code assent_branch}. The column {@code fact} is {@code C} in a branch
- * row and {@code A} in a tombstone. The caller chooses the connection.
+ * The statements for one participant's rows in {@code assent_branch}. The caller chooses the connection.
+ *
+ * <p>A <i>branch row</i> has {@code C} in the column {@code fact}. It is inserted inside the branch, and so becomes
+ * visible only if the branch commits (F2). A <i>tombstone</i> has {@code A} and the same key, so that an aborted branch
+ * can never commit (F3).
  *
  * @param name the table's name, with any schema
  */
 record BranchTable(String name, String participant, Dialect dialect) {
 
-    /** The lock timeout for a row's key. If it expires, another connection of the branch holds the key. */
+    /**
+     * How long an insert waits for its key. A timeout means that another connection holds the lock on that key, as a
+     * branch does until it has committed or rolled back.
+     */
     static final Duration LOCK_TIMEOUT = Duration.ofSeconds(1);
 
     static final String BY_KEY = " WHERE transaction_id = ? AND participant = ?";
@@ -40,7 +46,7 @@ record BranchTable(String name, String participant, Dialect dialect) {
         return "SELECT 1 FROM " + name + BY_KEY + " AND fact = 'C'";
     }
 
-    /** Returns the same query with its values. Neither kind of ID can contain a quote. */
+    /** Returns the same query with the IDs as literals. That is safe, because neither ID can contain a quote. */
     String branchRowQuery(TransactionId transaction) {
         return "SELECT 1 FROM " + name + " WHERE transaction_id = '" + transaction + "' AND participant = '"
                 + participant + "' AND fact = 'C'";
@@ -55,7 +61,12 @@ record BranchTable(String name, String participant, Dialect dialect) {
                 .map(fact -> "C".equals(fact) ? RecordedOutcome.COMMITTED : RecordedOutcome.ABORTED);
     }
 
-    /** Inserts and deletes a row, so that the commit has something to replicate. Returns the number of deleted rows. */
+    /**
+     * Inserts and deletes a row, so that the caller's commit has something to replicate. A standby that acknowledges
+     * that commit also has all earlier writes (rule P14).
+     *
+     * @return the number of deleted rows
+     */
     int writeBarrier(Connection connection, TransactionId transaction) throws SQLException {
         dialect.insert(connection, LOCK_TIMEOUT, insertSql(), transaction.toString(), BARRIER, "A");
         return Sql.execute(connection, "DELETE FROM " + name + BY_KEY, transaction.toString(), BARRIER);

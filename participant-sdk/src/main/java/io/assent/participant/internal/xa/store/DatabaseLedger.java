@@ -29,11 +29,12 @@ import org.slf4j.LoggerFactory;
  * entries:
  *
  * <ul>
- *   <li>{@code participant}: the ID of the participant to which the tables are <i>bound</i>, and which alone may use
- *       them.
+ *   <li>{@code participant}: the ID of the only participant that may use the SDK's tables. The tables are <i>bound</i>
+ *       to that participant.
  *   <li>{@code database-id}: a random value that distinguishes this database from others.
- *   <li>{@code incarnation:<incarnation>}: the identifier of a group of the participant's own coordinators.
- *   <li>{@code horizon:<incarnation>}: the ID up to which that group has forgotten its transactions.
+ *   <li>{@code incarnation:<incarnation>}: one entry for each known <i>incarnation</i>, which is the random identifier
+ *       of a group of the participant's own coordinators. Each transaction ID starts with one.
+ *   <li>{@code horizon:<incarnation>}: the transaction ID up to which that group has forgotten its transactions.
  *   <li>{@code replica-marker}: a random value by which {@link ReplicaDetector} recognizes a replica.
  * </ul>
  *
@@ -76,7 +77,7 @@ public final class DatabaseLedger implements Ledger {
         this.dialect = dialect;
     }
 
-    /** Binds tables that the connection's transaction has created to the participant. */
+    /** Records the participant as the owner of the tables that the caller has just created on this connection. */
     static void bind(Connection connection, String prefix, String participant) throws SQLException {
         Sql.execute(connection, insertInto(prefix + "assent_meta"), PARTICIPANT, participant);
     }
@@ -85,12 +86,14 @@ public final class DatabaseLedger implements Ledger {
         return "INSERT INTO " + table + " (meta_key, meta_value) VALUES (?, ?)";
     }
 
-    /** Returns the participant to which the tables with this prefix are bound, if they exist. */
+    /**
+     * Returns the participant to which the tables with this prefix are bound, or empty if they are missing or unbound.
+     */
     static Optional<String> participantOf(Connection connection, String prefix) throws SQLException {
         return valueOf(connection, prefix, PARTICIPANT);
     }
 
-    /** Returns an entry of the table with this prefix, if both exist. */
+    /** Returns the value of an entry in the table with this prefix, or empty if the table or the entry is missing. */
     static Optional<String> valueOf(Connection connection, String prefix, String key) throws SQLException {
         // Without a savepoint, a missing table would end the connection's transaction on PostgreSQL.
         boolean canUseSavepoint =
@@ -104,7 +107,8 @@ public final class DatabaseLedger implements Ledger {
             if (before != null && !connection.isClosed()) {
                 connection.rollback(before);
             }
-            // Engines disagree on the state for a missing table, so any failure counts as that unless it is transient.
+            // Databases report a missing table with different SQL states, so every failure that is not transient counts
+            // as a missing table.
             if (isTransient(e)) {
                 throw e;
             }
@@ -145,7 +149,10 @@ public final class DatabaseLedger implements Ledger {
         return databaseId;
     }
 
-    /** Returns the value of an entry, after inserting the initial one unless another instance is faster. */
+    /**
+     * Returns the value of an entry, and inserts the initial value if the entry is missing. If another instance inserts
+     * the entry first, its value is returned.
+     */
     public String computeIfAbsent(String key, Supplier<String> initial) throws SQLException {
         Optional<String> stored = get(key);
         if (stored.isPresent()) {
@@ -243,7 +250,7 @@ public final class DatabaseLedger implements Ledger {
         return true;
     }
 
-    /** Replaces the value of an existing entry if the given one sorts after it, and returns whether it does. */
+    /** Replaces the value of an existing entry if the given value sorts after it. Returns whether it was replaced. */
     public boolean raise(String key, String value) throws SQLException {
         String update = "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
         return transactions.run(connection -> Sql.execute(connection, update, value, key, value)) > 0;

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * uncommitted changes of its own branch. There are two tests:
  *
  * <ul>
- *   <li>{@link #mayBeReplica} checks whether a connection sees the participant's tables. That is enough to reject a
- *       query.
+ *   <li>{@link #mayBeReplica} checks whether a connection sees the participant's tables, and so may lead to a
+ *       replica. That suspicion is enough to reject a query.
  *   <li>{@link #examine} provides the proof that is needed to run the query on the primary instead, because the
  *       connection may also lead to a tenant's copy of the database. The proof is a random <i>marker</i> that is
  *       written to the primary and then appears on the connection. A server's identity proves nothing, because all
@@ -34,11 +34,14 @@ public final class ReplicaDetector {
 
     /** What a connection shows about the relation of its database to a participant's. */
     public enum Finding {
-        /** It has other data. */
+        /** The connection's database has other data. */
         OTHER,
-        /** It is a copy or a replica, and lacks the primary's current marker. */
+        /** The connection's database is a copy or a replica, and lacks the primary's current marker. */
         UNMARKED,
-        /** It has the primary's current marker, and is a replica unless it was copied after that was written. */
+        /**
+         * The connection's database has the primary's current marker. It is a replica, unless it is a copy that was
+         * made after the marker was written.
+         */
         MARKED
     }
 
@@ -49,7 +52,9 @@ public final class ReplicaDetector {
      */
     private record PrimaryDatabase(TableLocation tables, String schemas, DatabaseLedger ledger) {}
 
-    /** The default catalog and schema of a connection. Another data source can reach the same tables from others. */
+    /**
+     * The default catalog and schema of a connection. Connections with different defaults can reach the same tables.
+     */
     private record Namespace(
             @Nullable String catalog, @Nullable String schema) {
 
@@ -58,6 +63,13 @@ public final class ReplicaDetector {
         }
     }
 
+    /**
+     * Where a participant's tables are.
+     *
+     * @param namespace the defaults of the participant's connections
+     * @param tablePrefix the quoted name of the tables' schema (on MySQL, their database) followed by a dot, or empty if
+     *     statements use the unqualified table names
+     */
     private record TableLocation(Namespace namespace, String tablePrefix) {}
 
     /** One entry for each of the service's participants whose tables are outside its connections' schema. */
@@ -107,9 +119,10 @@ public final class ReplicaDetector {
     }
 
     /**
-     * Returns the prefix of the table in which to look for the marker. On MariaDB and MySQL, the participant's prefix
-     * names the primary's database. A tenant's connection to the same server would find the marker there, and pass for
-     * a replica.
+     * Returns the prefix of the table in which to look for the marker. That is the participant's prefix on PostgreSQL
+     * and in the primary's namespace, and otherwise none. On MariaDB and MySQL, the participant's prefix names the
+     * primary's database. With it, a tenant's connection to the same server would find the primary's marker, and pass
+     * for a replica.
      */
     private static String markerTablePrefix(Connection connection, TableLocation tables) throws SQLException {
         return isPostgres(connection) || tables.namespace().equals(Namespace.of(connection))
@@ -138,7 +151,7 @@ public final class ReplicaDetector {
                 : Objects.toString(connection.getSchema(), "");
     }
 
-    /** Returns whether the connection leads to the tables of one of these participants. */
+    /** Returns whether the connection sees the SDK's tables of a participant that matches the predicate. */
     public boolean mayBeReplica(Connection connection, Predicate<String> participants) throws SQLException {
         for (TableLocation location : tablesInOtherSchemas) {
             if (location.namespace().equals(Namespace.of(connection))

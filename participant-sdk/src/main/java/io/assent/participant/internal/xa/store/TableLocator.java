@@ -22,12 +22,14 @@ import org.springframework.jdbc.datasource.init.ScriptException;
 /**
  * Determines at startup which schema has a participant's tables. Every statement of the SDK then names that schema.
  *
- * <p>Two mistakes must be avoided. A second set of tables would hide the unfinished branches, saga steps and actions in
- * the first. Tables with the same participant ID in another schema may belong to another environment.
+ * <p>Two mistakes must be avoided. The first is to create a second set of tables, which would hide the unfinished
+ * branches, saga steps and actions in the existing set. The second is to use the tables of another environment, which
+ * can have the same participant ID in another schema.
  *
- * <p>The schema in {@code assent.participant.table-schema} takes precedence. Without it, and on an engine with a search
- * path, the path alone is not enough, because behind a transaction pooler it can differ for each transaction. This
- * class then searches all schemas for the participant's ID in {@code assent_meta}, and {@link #choose} decides.
+ * <p>If {@code assent.participant.table-schema} declares a schema, that one is used. Otherwise, an engine without a
+ * search path uses the connection's schema. On an engine with a search path, the path alone is not enough, because
+ * behind a transaction pooler such as PgBouncer it can differ for each transaction. This class then searches all
+ * schemas for the participant's ID in {@code assent_meta}, and {@link #choose} decides.
  */
 public final class TableLocator {
 
@@ -102,9 +104,9 @@ public final class TableLocator {
     }
 
     /**
-     * Acts like {@link #locate()}, for an instance that may create the tables. If the schema depends on a search path,
-     * this method creates them and stores the participant's ID in one transaction, so that instances that start
-     * together agree on the schema.
+     * Acts like {@link #locate()}, for an instance that may create the tables. If the schema depends on a search path
+     * and the tables are missing, this method creates them and stores the participant's ID. It does so in one
+     * transaction and under a lock, so that instances that start together agree on the schema.
      */
     public String locateOrClaim() throws SQLException {
         SchemaCatalog schemas = catalog;
@@ -158,7 +160,7 @@ public final class TableLocator {
 
     private Candidates findCandidates(Connection connection, SchemaCatalog schemas) throws SQLException {
         boolean reliable = schemas.isSearchPathReliable(connection);
-        // The pool's setting says more than a path that a pooler may have replaced.
+        // If a pooler may have replaced the path, the schema that the application's pool selects is the better guide.
         List<String> path = !reliable && poolSchema != null ? List.of(poolSchema) : schemas.searchPath(connection);
         List<String> own = new ArrayList<>();
         List<String> unbound = new ArrayList<>();
@@ -174,7 +176,8 @@ public final class TableLocator {
     }
 
     /**
-     * Chooses the schema by the first row that applies. Returns empty if it starts anew and the path has no schema.
+     * Chooses the schema by the first row that applies. The own tables are those with this participant's ID. To "start
+     * anew" is to choose {@link Candidates#forFirstStart}, which is empty if the path has no schema.
      *
      * <pre>
      * Own tables    Search path  Condition             Result
@@ -185,6 +188,9 @@ public final class TableLocator {
      * off the path  unreliable   pool sets no schema   warn, and use them
      * off the path  any                                refuse
      * </pre>
+     *
+     * <p>A reliable path shows which schema the application intends, so own tables off that path are taken for those of
+     * another environment. They are not ignored if they hold saga steps or actions, which new tables would hide.
      */
     private Optional<String> choose(Candidates found, Connection connection, SchemaCatalog schemas)
             throws SQLException {

@@ -49,6 +49,18 @@ class TemplateOutcomeTest extends InitiatorFixture {
         assertThat(template().<String>execute(transaction -> call(bankA))).isEqualTo("done");
     }
 
+    @Test
+    void rejectedCommitThrowsAMixedOutcomeIfTheCommittedTransactionHasAHeuristicRollback() {
+        coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
+        coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
+        coordinator.onGet(json(200, view("COMMITTING", "COMMITTED", new HeuristicView("bank-a", "ROLLBACK", null))));
+        bankA.respondWithBranches(A + ";calls=1");
+
+        assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
+                .isInstanceOf(HeuristicCompletionException.class)
+                .hasStackTraceContaining("bank-a");
+    }
+
     /** Any client that knows the transaction ID can request commit, including a called service. */
     @Test
     void throwsHeuristicCompletionIfAnotherClientCommittedWithoutABranch() {

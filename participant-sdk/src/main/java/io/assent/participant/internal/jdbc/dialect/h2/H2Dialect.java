@@ -122,7 +122,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         try {
             Sql.execute(connection, insert, values);
         } finally {
-            // The session goes back to its pool after an error.
+            // The timeout is restored after an error too, because the session then goes back to its pool.
             Sql.execute(connection, "SET LOCK_TIMEOUT " + previous);
         }
     }
@@ -137,19 +137,23 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == CONCURRENT_UPDATE;
     }
 
-    /** The table {@code SESSIONS} has the same information, but fails if another session commits while it is read. */
+    /**
+     * Tests whether the session has a transaction ID, which H2 reports only while there are uncommitted changes. The
+     * table {@code SESSIONS} has the same information, but a query of it fails if another session commits meanwhile.
+     */
     @Override
     public boolean hasUncommittedChanges(Connection connection) throws SQLException {
         return Sql.number(connection, "SELECT CAST(TRANSACTION_ID() IS NOT NULL AS INTEGER)") != 0;
     }
 
     /**
-     * Lists the prepared branches, and rolls back any entry that has the XID of a branch that has already ended.
+     * Lists the prepared branches. H2 can also list <i>false entries</i>, which this method rolls back and omits.
      *
-     * <p>H2 retains the name of a branch that it completed after a restart. After the next crash, it lists under that
-     * name whichever transaction was in flight in the same slot. Committing that entry would commit work that never
-     * voted. Such an entry is recognized by the branch's row in {@code assent_branch}, which becomes visible only when
-     * the real branch has ended.
+     * <p>H2 keeps its transactions in slots that it reuses. If it completes a branch after a restart, that branch's XID
+     * stays in the slot. After the next crash, H2 lists whichever transaction was in flight in the same slot as
+     * prepared, under the old XID. Committing that false entry would commit work that never voted. A false entry is
+     * recognized by the row of its XID in {@code assent_branch}, which becomes visible only when the real branch has
+     * ended.
      */
     @Override
     public List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
@@ -172,8 +176,9 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     }
 
     /**
-     * Rolls back the false entries among those whose branches have ended. A second listing tells them from a real
-     * branch that ended between the first listing and the check of its row, because that one is no longer listed.
+     * Rolls back the false entries among the XIDs whose branches have ended. Such an XID can also be that of a real
+     * branch which ended between the first listing and the check of its row. A second listing tells the two apart,
+     * because it has only the false entries.
      */
     private void rollBackIfStillListed(List<Xid> completed, XAResource resource, Predicate<Xid> wanted, Ended ended)
             throws XAException, SQLException {
@@ -205,7 +210,10 @@ final class H2Dialect implements Dialect, BuiltInDialect {
         Sql.execute(connection, "SET OPTIMIZE_REUSE_RESULTS 0");
     }
 
-    /** Lists the branch first, because on a new connection H2 ignores the rollback of a branch not listed there. */
+    /**
+     * Calls {@code recover} first, because on a new connection H2 ignores the rollback of a branch that the connection
+     * has not listed.
+     */
     @Override
     public void rollBackPrepared(XAResource resource, Xid branch) throws XAException {
         if (Arrays.stream(resource.recover(XAResource.TMSTARTRSCAN | XAResource.TMENDRSCAN))

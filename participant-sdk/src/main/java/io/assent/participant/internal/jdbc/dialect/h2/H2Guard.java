@@ -18,16 +18,16 @@ import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes commit, prepare and rollback across all connections to an H2 database.
+ * Serializes commit, prepare and rollback across all connections to an H2 database. This prevents two problems.
  *
- * <p>Each of these makes H2 write its tables, indexes, undo logs and list of prepared transactions to disk. H2 captures
- * them one after the other ({@code MVStore#collectChangedMapRoots}) while other connections keep working. After a
- * crash, another transaction's rows may then predate its commit while the undo log postdates it, which loses a prepared
- * branch or leaves half of a commit.
+ * <p>First, each of these operations makes H2 write its tables, indexes, undo logs and list of prepared transactions to
+ * disk. H2 captures these structures one after the other ({@code MVStore#collectChangedMapRoots}) while other
+ * connections keep working. If another transaction commits meanwhile, the disk may hold its rows from before that
+ * commit, and its undo log from after it. A crash then loses a prepared branch or leaves half of a commit.
  *
- * <p>In addition, an ending transaction releases its number before it removes its name from the prepared list
- * ({@code TransactionStore#endTransaction}). It can therefore remove the name of a branch that has been prepared under
- * the same number in the meantime. Serialization prevents both problems.
+ * <p>Second, H2 reuses transaction numbers. An ending transaction releases its number before it removes the entry for
+ * that number from the list of prepared transactions ({@code TransactionStore#endTransaction}). It can therefore remove
+ * the entry of a branch that has been prepared under the same number in the meantime.
  *
  * <p>Statements still run concurrently, because they may wait for each other's locks. An auto-commit statement that may
  * modify data runs in an explicit transaction, whose commit is serialized.
@@ -74,7 +74,7 @@ final class H2Guard implements DatabaseGuard {
         return SqlEffect.of(sql) == SqlEffect.READS;
     }
 
-    /** Returns whether H2 would commit changes at the end of this call, without the lock. */
+    /** Returns whether H2 would commit changes at the end of this call, and so bypass {@link #lock}. */
     private static boolean mayAutoCommitChanges(Connection connection, Call call) throws SQLException {
         if (call.addsToBatch() || !connection.getAutoCommit()) {
             return false;

@@ -30,7 +30,7 @@ final class H2LockWaits implements LockWaits {
             if (e.getErrorCode() != GENERAL_ERROR) {
                 throw e;
             }
-            return List.of(); // The query fails if another session commits while it is read.
+            return List.of(); // H2 fails with this error if another session commits during the query.
         }
     }
 
@@ -40,10 +40,11 @@ final class H2LockWaits implements LockWaits {
     }
 
     /**
-     * Interrupts the thread if it waits for a row, because nothing else ends that wait.
+     * Interrupts the thread if it waits for a row lock, because nothing else ends that wait early.
      *
      * <p>An interrupt at any other moment could hit a file access, which closes the database. The thread waits on the
-     * monitor of the blocking transaction, so this method holds that monitor to keep it there until it is interrupted.
+     * monitor of the blocking transaction, and cannot continue without acquiring it. This method therefore holds that
+     * monitor while it checks and interrupts the thread.
      */
     @Override
     public void wake(Connection connection, Thread thread) throws SQLException {

@@ -33,8 +33,8 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     private static final Logger LOG = LoggerFactory.getLogger(AbstractMySqlDialect.class);
 
     /**
-     * Returns the server's version, and fails startup on an older one. Queries the server, as each engine's driver
-     * misreads the other's version.
+     * Returns the server's version, and fails startup if it is older than the given one. This queries the server
+     * instead of the JDBC metadata, because each engine's driver misreads the version of the other engine.
      */
     final String requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
         String version = Sql.text(connection, "SELECT VERSION()").orElse("");
@@ -70,6 +70,7 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         }
     }
 
+    /** Rounds up to whole seconds, and to at least one. */
     static long wholeSeconds(Duration duration) {
         return Math.max(1, duration.plusMillis(999).toSeconds());
     }
@@ -85,7 +86,8 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     }
 
     /**
-     * Returns false, because INNODB_TRX is refreshed only ten times per second. These engines reject a statement that
+     * Returns false, because INNODB_TRX, which shows the changes of a transaction, is refreshed only ten times per
+     * second. The SDK does not need it to detect an implicit commit, because these engines reject a statement that
      * would commit a branch implicitly.
      */
     @Override
@@ -99,15 +101,18 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return true;
     }
 
-    /** Also true for REPEATABLE READ, because the snapshot is taken by the first query, not by a preceding INSERT. */
+    /**
+     * Returns true for all levels up to and including REPEATABLE READ, because InnoDB takes the snapshot at the first
+     * query, not at a preceding INSERT.
+     */
     @Override
     public final boolean seesLatest(int isolation) {
         return isolation <= Connection.TRANSACTION_REPEATABLE_READ;
     }
 
     /**
-     * The check that a branch still has its row is a locking read. A plain read would take the branch's snapshot, and
-     * later units of work would not see the commits since then.
+     * Returns traits whose {@code intactQuery}, which checks that a branch still has its row, is a locking read. A
+     * plain read would take the branch's snapshot, and later units of work would not see the commits since then.
      */
     @Override
     public final DatabaseTraits inspect(Connection connection) throws SQLException {
@@ -154,7 +159,10 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return true;
     }
 
-    /** These engines report a statement that does not fit the branch's state as a syntax error. */
+    /**
+     * Replaces the error for a statement that the branch's XA state does not allow, which these engines report as a
+     * syntax error.
+     */
     @Override
     public final SQLException explain(SQLException failure, @Nullable String firstError) {
         if (!WRONG_XA_STATE.equals(failure.getSQLState())) {
@@ -169,8 +177,8 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     }
 
     /**
-     * Includes the server's start time, because a restarted server reuses the numbers of sessions. The upper bits of
-     * {@code UUID_SHORT} are the server's ID and that time.
+     * Identifies the server by its host, port and start time. The start time is needed because a restarted server
+     * reuses the numbers of sessions. The upper bits of {@code UUID_SHORT} are the server's ID and that time.
      */
     @Override
     public final String serverOf(Connection connection) throws SQLException {

@@ -17,8 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the row lock waits of MariaDB and MySQL.
  *
- * <p>A session is named by its connection ID. A <em>detached</em> transaction is prepared and has no connection. All of
- * these have the connection ID 0, so they are named {@code trx-} followed by InnoDB's transaction ID instead.
+ * <p>A session is named by its connection ID. A <em>detached</em> transaction is an XA transaction that is prepared and
+ * no longer has a connection. Every detached transaction has the connection ID 0, so it is named {@code trx-} followed
+ * by InnoDB's transaction ID instead.
  */
 enum InnoDbLockWaits implements LockWaits {
     MARIADB("information_schema.innodb_lock_waits", "trx_id", "Run GRANT PROCESS ON *.* TO <user>."),
@@ -28,9 +29,9 @@ enum InnoDbLockWaits implements LockWaits {
             "Run GRANT PROCESS ON *.* TO <user> and GRANT SELECT ON performance_schema.* TO <user>.");
 
     /**
-     * Selects each waiter and its blocker. {@code innodb_trx} is a cache, which frequent readers keep from being
-     * refreshed, so it can show a wait that has ended. The process list is current, so the query uses it to exclude a
-     * wait that is older than its session's statement.
+     * Selects each waiter and its blocker. {@code innodb_trx} is a cache that is not refreshed while it is read
+     * frequently, so it can show a wait that has ended. The process list is current, so the query uses it to exclude a
+     * wait that began before the session's current statement.
      */
     private static final String WAITS = """
             SELECT waiter.trx_mysql_thread_id,
@@ -82,17 +83,17 @@ enum InnoDbLockWaits implements LockWaits {
     public List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
             throws SQLException {
         List<BlockedSession> pairs = LockWaits.query(connection, query);
-        if (!canIdentifyPrepared() || pairs.stream().noneMatch(InnoDbLockWaits::hasDetachedBlocker)) {
+        if (!canIdentifyDetached() || pairs.stream().noneMatch(InnoDbLockWaits::hasDetachedBlocker)) {
             return pairs;
         }
-        Map<String, TransactionId> prepared = identifyPrepared(connection, database, traits);
+        Map<String, TransactionId> detached = identifyDetached(connection, database, traits);
         return pairs.stream()
-                .map(pair -> new BlockedSession(pair.waiter(), pair.blocker(), prepared.get(pair.blocker())))
+                .map(pair -> new BlockedSession(pair.waiter(), pair.blocker(), detached.get(pair.blocker())))
                 .toList();
     }
 
-    /** {@link #identifyPrepared} reads {@code performance_schema.data_locks}, which MariaDB lacks. */
-    private boolean canIdentifyPrepared() {
+    /** {@link #identifyDetached} reads {@code performance_schema.data_locks}, which MariaDB lacks. */
+    private boolean canIdentifyDetached() {
         return this == MYSQL;
     }
 
@@ -101,10 +102,11 @@ enum InnoDbLockWaits implements LockWaits {
     }
 
     /**
-     * Maps the names of detached transactions to the IDs of their distributed transactions. MySQL does not show their
-     * XIDs, but each branch has locked its own row in {@code assent_branch}, whose key contains the ID.
+     * Maps the names of detached transactions to the IDs of their distributed transactions. MySQL does not show the XID
+     * of a lock's holder. However, each branch has locked its own row in {@code assent_branch}, and the key of that row
+     * contains the distributed transaction's ID.
      */
-    private static Map<String, TransactionId> identifyPrepared(
+    private static Map<String, TransactionId> identifyDetached(
             Connection connection, BranchResource database, DatabaseTraits traits) throws SQLException {
         List<String> ids = database.prepared().stream()
                 .limit(MAX_PREPARED)
@@ -113,16 +115,19 @@ enum InnoDbLockWaits implements LockWaits {
         revealRowLocks(connection, traits, ids);
         List<RowLock> locks = Sql.rows(
                 connection, MAX_PREPARED, row -> new RowLock(row.getString(1), row.getString(2)), BRANCH_ROW_LOCKS);
-        Map<String, TransactionId> prepared = new HashMap<>();
+        Map<String, TransactionId> detached = new HashMap<>();
         for (RowLock lock : locks) {
             ids.stream()
                     .filter(lock.key()::contains)
-                    .forEach(id -> prepared.put(lock.holder(), TransactionId.parse(id)));
+                    .forEach(id -> detached.put(lock.holder(), TransactionId.parse(id)));
         }
-        return prepared;
+        return detached;
     }
 
-    /** Tries to lock the branches' rows, because MySQL lists an inserted row's lock only once another has met it. */
+    /**
+     * Tries to lock the branches' rows, because MySQL lists the lock on an inserted row only after another transaction
+     * has tried to lock that row. The {@code NULL} keeps the query valid if there are no IDs.
+     */
     private static void revealRowLocks(Connection connection, DatabaseTraits traits, List<String> ids)
             throws SQLException {
         Sql.column(

@@ -17,12 +17,15 @@ final class MariaDbDialect extends AbstractMySqlDialect {
     private static final int MIN_MAJOR_VERSION = 10;
     private static final int MIN_MINOR_VERSION = 5;
 
-    /** Returns 2 if both settings apply. Unlike {@code SELECT @@name}, this also works on a server that lacks them. */
+    /**
+     * Returns 2 if semi-synchronous replication is on and its wait point is {@code AFTER_COMMIT}. Unlike
+     * {@code SELECT @@name}, this query also works on a server that lacks these variables.
+     */
     private static final String SKIPS_REPLICA_AT_PREPARE = """
             SELECT COUNT(*) FROM information_schema.global_variables WHERE (variable_name, variable_value)
                 IN (('RPL_SEMI_SYNC_MASTER_ENABLED', 'ON'), ('RPL_SEMI_SYNC_MASTER_WAIT_POINT', 'AFTER_COMMIT'))""";
 
-    /** Returns 2 if both settings apply. {@code wsrep_on} alone has no effect without a provider. */
+    /** Returns 2 if {@code wsrep_on} is on and a provider is set. {@code wsrep_on} has no effect without a provider. */
     private static final String USES_GALERA = """
             SELECT COUNT(*) FROM information_schema.session_variables
             WHERE variable_name IN ('WSREP_ON', 'WSREP_PROVIDER') AND variable_value NOT IN ('OFF', 'none', '')""";
@@ -44,7 +47,10 @@ final class MariaDbDialect extends AbstractMySqlDialect {
         return isMariaDb(database);
     }
 
-    /** Returns whether the server is MariaDB. Queries it, because MySQL's driver and proxies report it as MySQL. */
+    /**
+     * Returns whether the server is MariaDB. If the product name is MySQL, the server's version decides, because
+     * MySQL's driver and proxies report MariaDB under that name.
+     */
     static boolean isMariaDb(DatabaseMetaData database) throws SQLException {
         String product = database.getDatabaseProductName();
         return "MariaDB".equals(product)
@@ -58,6 +64,7 @@ final class MariaDbDialect extends AbstractMySqlDialect {
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
         requireVersion(connection, MIN_MAJOR_VERSION, MIN_MINOR_VERSION, 0);
+        // The number of branches is 0 if the service has only saga steps, which need no XA transactions.
         if (branches > 0 && hasBothSettings(connection, USES_GALERA)) {
             throw new StartupRefusedException(
                     "The database is a node of a Galera cluster (wsrep_on), and Galera does not"
@@ -96,8 +103,9 @@ final class MariaDbDialect extends AbstractMySqlDialect {
     }
 
     /**
-     * Cancels through a new statement, because MariaDB's driver then cancels whatever the connection is running. That
-     * statement is not closed, because its close would wait for the running one.
+     * Cancels whatever the connection is running, and then aborts the connection. MariaDB's driver cancels that work if
+     * {@code cancel} is called on a new statement. The new statement is not closed, because closing it would wait for
+     * the running one.
      */
     @Override
     public void disconnect(Connection connection) throws SQLException {

@@ -16,9 +16,10 @@ import org.springframework.util.ReflectionUtils;
 /**
  * The dialect for MySQL.
  *
- * <p>It refuses to start before 8.0.30, the first version in which prepared transactions are consistent with the binary
- * log after a crash. It warns before 8.0.33, because those servers compare XIDs only up to their first zero byte when
- * they recover, and so mistake different branches for the same one.
+ * <p>The service refuses to start with a server older than 8.0.30, the first version in which prepared transactions are
+ * consistent with the binary log after a crash. A server older than 8.0.33 causes a warning if its binary log is on.
+ * Such a server compares XIDs only up to their first zero byte when it recovers, and so mistakes different branches for
+ * the same one.
  */
 final class MySqlDialect extends AbstractMySqlDialect {
 
@@ -65,13 +66,19 @@ final class MySqlDialect extends AbstractMySqlDialect {
         }
     }
 
-    /** Depends on xa_detach_on_prepare, which is on by default. */
+    /**
+     * Returns which connection may complete a prepared branch. Any connection may if {@code xa_detach_on_prepare} is
+     * on, which is the default.
+     */
     @Override
     public Prepared prepared() {
         return prepared;
     }
 
-    /** MySQL ignores an optimizer hint for this variable, so it is set for the session and then restored. */
+    /**
+     * Sets {@code innodb_lock_wait_timeout} for the session and restores it after the INSERT, because MySQL ignores an
+     * optimizer hint for that variable.
+     */
     @Override
     public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
         String restore = "SET SESSION innodb_lock_wait_timeout = @assent_lock_wait_timeout";
@@ -93,8 +100,8 @@ final class MySqlDialect extends AbstractMySqlDialect {
     }
 
     /**
-     * MySQL detaches a branch at prepare, but Connector/J rejects local transactions until the same connection has
-     * committed or rolled one back.
+     * Tells Connector/J that the connection no longer has a branch. MySQL detaches a branch at prepare, but the driver
+     * would reject local transactions until the same connection has committed or rolled back a branch.
      */
     @Override
     public void afterBranch(Connection connection) {

@@ -46,8 +46,9 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     private static final String SAVED_TIMEOUT = "'assent.lock_timeout'";
 
     /**
-     * The custom parameter that holds the session's own lock timeout while {@link #insertAndFind} inserts a branch's
-     * row into {@code assent_branch}. It is rolled back together with that row, so a value proves that the row exists.
+     * A custom parameter with two purposes. It holds the session's own lock timeout while {@link #insertAndFind}
+     * inserts a branch's row into {@code assent_branch}. Afterwards it marks that row: the parameter keeps its value
+     * unless it is rolled back together with the row, so a value proves that the row exists.
      */
     private static final String ROW_MARKER = "'assent.row'";
 
@@ -119,8 +120,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     /**
-     * Takes one round trip. The session's own lock timeout is kept in a custom parameter meanwhile. If the INSERT
-     * fails, the transaction ends and the limit with it.
+     * Limits the lock timeout, inserts, and restores the session's own timeout, all in one round trip. If the INSERT
+     * fails, the timeout needs no restoring, because the limit ends with the failed transaction.
      */
     @Override
     public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
@@ -133,8 +134,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     /**
      * Sends both statements in one round trip. To save the server a statement, the INSERT itself limits the lock
-     * timeout in its WHERE clause, and restores it in its RETURNING clause. The query cannot be part of the INSERT,
-     * whose snapshot is taken before it waits for the key.
+     * timeout in its WHERE clause, and restores it in its RETURNING clause. The query is a separate statement, because
+     * the INSERT takes its snapshot before it waits for a lock on the key, and would miss what commits meanwhile.
      */
     @Override
     public boolean insertAndFind(
@@ -161,24 +162,26 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     /**
-     * Tells the session where the branch's row was inserted.
+     * Records in the session which server process and transaction have inserted the branch's row.
      *
      * @param process the server process, by which deadlock detection finds the branch's lock waits
      * @param xid PostgreSQL's own transaction ID, by which the prepare can check that the branch has lost no work
      */
     private static void recordIds(XaSession session, String process, String xid, Timing timing) {
-        // A trial has been rolled back, and behind a pooler the next transaction can have another server process.
-        boolean confirmed = timing != Timing.TRIAL;
-        session.permit().setSession(process, confirmed);
+        // A trial insert is rolled back, so the branch continues in a new transaction. Behind a pooler such as
+        // PgBouncer, that transaction can have another server process.
+        boolean isProcessOfBranch = timing != Timing.TRIAL;
+        session.permit().setSession(process, isProcessOfBranch);
         if (timing == Timing.FIRST) {
             session.proveIntactBy(seesRowOf(xid));
         }
     }
 
     /**
-     * Returns a condition that replaces the query for the branch's row, which the given transaction inserted with its
-     * first statement. No rollback to a savepoint can remove such a row. It is therefore visible while that transaction
-     * is still the current one, and in later transactions once it has committed.
+     * Returns an SQL condition that shows that the branch's row is visible, without reading it. The given transaction
+     * must have inserted the row with its first statement, so that no rollback to a savepoint can remove it. The row is
+     * then visible while that transaction is still the current one, and in later transactions once it has committed.
+     * Like the query from {@link #inspect}, the condition also requires that the current transaction has written.
      */
     private static String seesRowOf(String xid) {
         String isStillCurrent = "pg_current_xact_id_if_assigned() = '" + xid + "'";
@@ -193,8 +196,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     /**
      * Returns an SQL expression that saves the lock timeout in a custom parameter and then changes it, both until the
-     * transaction ends. The saving call is nested in the other one to enforce that order. It forms the argument
-     * {@code is_local}, and is always true.
+     * transaction ends. To enforce that order, the {@code set_config} that saves is nested in the one that changes:
+     * {@code set_config(...) IS NOT NULL} is always true, and serves as the outer call's argument {@code is_local}.
      */
     private static String limitLockWaits(Duration timeout, String savedIn) {
         return "set_config('lock_timeout', '" + timeout.toMillis() + "', set_config(" + savedIn
@@ -262,7 +265,10 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                 .isPresent();
     }
 
-    /** A prepare is listed at once. A commit becomes visible if its wait is cancelled or the server restarts. */
+    /**
+     * Other sessions see a prepared transaction while it still waits for a synchronous standby. They see a commit that
+     * the standby lacks if its wait is cancelled or the server restarts.
+     */
     @Override
     public boolean showsUnreplicatedWrites() {
         return true;
@@ -302,7 +308,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     /**
      * Bypasses the two proxies that the driver puts around an XA connection, because they serve only its own XA and
-     * pool interfaces. The connection of any other class may be an application's wrapper, and is kept.
+     * pool interfaces. An {@code XAConnection} of any other class may be an application's wrapper, so its connection is
+     * returned unchanged.
      */
     @Override
     public Connection connectionOf(XAConnection session) throws SQLException {

@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 /** Reads PostgreSQL's lock waits, which needs no privilege. A prepared transaction appears there as process 0. */
 final class PostgresLockWaits implements LockWaits {
 
+    /** The process ID that {@code pg_blocking_pids} returns for any prepared transaction. */
     private static final String PREPARED_PROCESS = "0";
 
     /** Selects each waiting process and its blocker. */
@@ -24,7 +25,8 @@ final class PostgresLockWaits implements LockWaits {
 
     /**
      * Selects each process that waits for a prepared transaction, and the name of that transaction. {@code held} is the
-     * lock in the way. {@code own} is the lock that the same holder has on its transaction ID, which leads to the name.
+     * lock that blocks the process. {@code own} is the lock that the holder of {@code held} has on its own transaction
+     * ID, which leads to the name in {@code pg_prepared_xacts}.
      */
     private static final String PREPARED = """
             WITH locks AS MATERIALIZED (
@@ -44,6 +46,7 @@ final class PostgresLockWaits implements LockWaits {
         List<BlockedSession> pairs = new ArrayList<>(LockWaits.query(connection, SESSIONS));
         boolean waitsForPrepared = pairs.removeIf(pair -> pair.blocker().equals(PREPARED_PROCESS));
         if (waitsForPrepared) {
+            // Process 0 does not identify the blocker, so these waits are read again with the transaction's name.
             for (BlockedSession pair : LockWaits.query(connection, PREPARED)) {
                 TransactionId prepared = PostgresXid.parse(pair.blocker())
                         .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
@@ -55,8 +58,8 @@ final class PostgresLockWaits implements LockWaits {
     }
 
     /**
-     * Reads the ID of the waiting transaction first, and cancels only that one. By the time of the second query, its
-     * process may serve another transaction.
+     * Cancels the session's lock wait with two queries. The first reads the ID of the waiting transaction, and the
+     * second cancels only that transaction, because the session's process may serve another one by then.
      */
     @Override
     public void cancel(DataSource spares, String session, BooleanSupplier stillRunning) throws SQLException {

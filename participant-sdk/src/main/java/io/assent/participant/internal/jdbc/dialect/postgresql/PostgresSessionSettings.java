@@ -16,7 +16,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Restores the role, the whole search path, and every parameter that a statement sets by name. */
+/**
+ * The {@link SessionSettings} of PostgreSQL. It saves the role, the whole search path, or any parameter that a
+ * statement sets by name before the first change, and restores the saved values at the end of the unit of work.
+ */
 final class PostgresSessionSettings implements SessionSettings {
 
     private static final String ROLE = "role";
@@ -61,7 +64,10 @@ final class PostgresSessionSettings implements SessionSettings {
         }
     }
 
-    /** A cheap check that avoids the full pattern search for ordinary statements. */
+    /**
+     * Returns whether the text may set a parameter. This cheap check spares other statements the search for {@link
+     * #SETS}. A single SET or RESET has the effect {@code TOUCHES_NO_ROW}, and a semicolon can precede one.
+     */
     private static boolean mayBeSet(SqlText sql) {
         String text = sql.text();
         return text.indexOf(';') >= 0
@@ -90,7 +96,8 @@ final class PostgresSessionSettings implements SessionSettings {
     private void save(List<String> names) throws SQLException {
         for (String name : names) {
             if (!saved.containsKey(name)) {
-                // SHOW takes no snapshot, but fails for a custom parameter that has never been set.
+                // Unlike a SELECT, SHOW does not take the transaction's snapshot. However, it fails for a custom
+                // parameter that has never been set.
                 Optional<String> value = isCustom(name)
                         ? Sql.text(connection, "SELECT COALESCE(current_setting(?, true), '')", name)
                         : Sql.text(connection, "SHOW \"" + name + "\"");
@@ -134,7 +141,11 @@ final class PostgresSessionSettings implements SessionSettings {
         }
     }
 
-    /** An extension that has been loaded meanwhile rejects an empty value. Null resets its parameter to the default. */
+    /**
+     * Returns the SQL call that restores one parameter. A custom parameter that was not set has been saved as an empty
+     * value, which an extension that has been loaded since then would reject. The call passes null instead, which
+     * resets the parameter to its default.
+     */
     private static String restoreCall(String name) {
         return isCustom(name) ? "set_config(?, NULLIF(?, ''), false)" : "set_config(?, ?, false)";
     }

@@ -21,8 +21,8 @@ import javax.transaction.xa.Xid;
  *   <li>The server plans its query for the prepared transactions every time.
  * </ul>
  *
- * <p>Prepared transactions get the same names as from the driver. The connection must be in auto-commit mode exactly
- * while it has no branch.
+ * <p>Prepared transactions get the same names that the driver would give them. Auto-commit must be off while the
+ * connection has a branch, and on at all other times.
  */
 final class PostgresXaResource implements XAResource, CheckingResource {
 
@@ -39,13 +39,13 @@ final class PostgresXaResource implements XAResource, CheckingResource {
     private final Connection connection;
     private final Supplier<String> role;
 
-    /** Whether the connection has a branch that has been neither prepared nor ended. */
+    /** Whether the connection has a branch that has not been prepared, committed or rolled back. */
     private boolean hasOpenBranch;
 
     /**
      * Creates the resource of one connection.
      *
-     * @param driver the driver's XA interface, which still rolls back prepared branches
+     * @param driver the driver's XA interface, used only for the rollback of a prepared branch and for {@link #forget}
      * @param role returns the role of the pool's connections as an SQL literal
      */
     PostgresXaResource(XAResource driver, Connection connection, Supplier<String> role) {
@@ -74,7 +74,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
      *   <li>Restore the pool's role, in case a function has changed it unnoticed. The role that prepares a transaction
      *       owns it, and no other role can finish it. A failed transaction rejects this statement, whereas PREPARE
      *       would roll it back without an error (rule P10).
-     *   <li>Fail unless the condition holds.
+     *   <li>Fail unless the SQL {@code condition} holds. The caller uses it to detect that the branch has lost work.
      *   <li>Prepare.
      * </ol>
      */
@@ -129,8 +129,8 @@ final class PostgresXaResource implements XAResource, CheckingResource {
     }
 
     /**
-     * Unlike a commit, this does not check that a standby has confirmed it. The SDK next commits the row that marks the
-     * branch as aborted, and the confirmation of that commit covers the rollback.
+     * Rolls back the branch. Unlike a commit, a rollback is not checked for the confirmation of a standby. The SDK next
+     * commits the row that marks the branch as aborted, and the confirmation of that commit covers the rollback.
      */
     @Override
     public void rollback(Xid xid) throws XAException {

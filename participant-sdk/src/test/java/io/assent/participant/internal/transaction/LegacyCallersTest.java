@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the replies to the transactions with which a caller of release 0.0.6 revokes a proof. */
-class ReleasedCallersTest {
+class LegacyCallersTest {
 
     private static MessageForm prepare(String token) {
         return MessageForm.of(new Message.Prepare(TRANSACTION, "depot", 1, List.of(), 10_000, token, 1), 0);
@@ -25,7 +25,7 @@ class ReleasedCallersTest {
         MessageForm ordinary = prepare("k3");
         MessageBatch batch = new MessageBatch(List.of(prepare("revoke:k2x9:730418265:11"), ordinary), List.of("h"));
 
-        ReplyBatch replies = ReleasedCallers.answer(batch, rest -> {
+        ReplyBatch replies = LegacyCallers.answer(batch, rest -> {
             assertThat(rest).isEqualTo(new MessageBatch(List.of(ordinary), List.of("h")));
             return new ReplyBatch(List.of(ReplyForm.of(new Reply.Expired(TRANSACTION, "depot"))));
         });

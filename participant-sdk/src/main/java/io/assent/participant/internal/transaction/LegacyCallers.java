@@ -17,34 +17,43 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Keeps callers of release 0.0.6 from aborting while this service replaces an instance of that release.
+ * Supports calling services that run release 0.0.6 of the SDK. Without this class, they could abort transactions while
+ * this instance replaces one of that release.
  *
- * <p>In that release, a service could skip the enlistment of its branch if the caller sent a <em>proof</em>, {@code
- * Assent-Path: proven}, that the response's headers reach it. If the response does not name the same service and
- * route, the caller suspects work that it has not learned of. It then <em>revokes</em> the proof at the instances that it
- * knows, with a PREPARE message whose token begins with {@code revoke:}.
+ * <p>In that release, a caller could send {@code Assent-Path: proven} as a <em>proof</em> that the headers of the
+ * service's responses reach the caller. The service could then skip the enlistment of its branch. Such a caller expects
+ * the response to name the same service and route as before, and otherwise suspects work that it has not learned of. It
+ * then <em>revokes</em> the proof at the instances that it knows, with a PREPARE message whose token begins with {@code
+ * revoke:}.
  *
- * <p>This instance never skips an enlistment. It therefore ignores the proof, names itself in the response, and confirms
- * every revocation.
+ * <p>This instance never skips an enlistment, so it does not rely on the proof. It only names itself in the response,
+ * and confirms every revocation.
  *
  * @param endpoint supplies the participant's endpoint once it is known
  */
-public record ReleasedCallers(String participant, Supplier<Optional<String>> endpoint) {
+public record LegacyCallers(String participant, Supplier<Optional<String>> endpoint) {
 
-    /** Returns the parameters that name this instance in {@code Assent-Branch}, or none unless the request has a proof. */
+    /**
+     * Returns the parameters that name this instance in {@code Assent-Branch}. Returns the empty string if the request
+     * has no proof, or the endpoint is not known yet.
+     */
     String parametersFor(HttpServletRequest request) {
         String path = request.getHeader(Headers.PATH);
         if (path == null || !path.startsWith("proven;")) {
             return "";
         }
-        // The caller compares the route with the one that the earlier instance has derived in this way.
+        // The caller compares this value with the one from an instance of release 0.0.6, which used the same hash.
         String route = Integer.toHexString(Routes.of(request).hashCode());
         return endpoint.get()
                 .map(url -> ";by=\"" + participant + "\";route=\"" + route + "\";instance=\"0\";at=\"" + url + "\"")
                 .orElse("");
     }
 
-    /** Confirms each revocation among a coordinator's messages with a READ_ONLY vote, and passes the others on. */
+    /**
+     * Confirms each revocation among a coordinator's messages with a READ_ONLY vote.
+     *
+     * @param branches handles all other messages, and returns their replies
+     */
     public static ReplyBatch answer(MessageBatch batch, Function<MessageBatch, ReplyBatch> branches) {
         List<MessageForm> others = new ArrayList<>();
         List<ReplyForm> replies = new ArrayList<>();
