@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
@@ -32,6 +33,8 @@ final class H2Dialect implements Dialect, BuiltInDialect {
 
     private static final Pattern WRITE_DELAY_IN_URL =
             Pattern.compile(";\\s*WRITE_DELAY\\s*=\\s*0*[1-9]", Pattern.CASE_INSENSITIVE);
+
+    private static final Pattern VERSIONS_WITH_PARTIAL_COMMITS = Pattern.compile("2\\.5\\.25[02]|2\\.6\\.260");
 
     private static final int DUPLICATE_KEY = 23505;
     private static final int LOCK_TIMEOUT = 50200;
@@ -57,9 +60,13 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     /** Disables the write delay, with which a killed process can lose an acknowledged commit. */
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        if (connection.getMetaData().getDatabaseProductVersion().startsWith("2.5.252")) {
-            LOG.warn("H2 2.5.252 keeps only part of a branch if the process is killed during its"
-                    + " commit. Use 2.4.240, for example by setting the Maven property h2.version.");
+        Matcher faulty =
+                VERSIONS_WITH_PARTIAL_COMMITS.matcher(connection.getMetaData().getDatabaseProductVersion());
+        if (faulty.lookingAt()) {
+            LOG.warn(
+                    "H2 {} keeps only part of a branch if the process is killed during its"
+                            + " commit. Use 2.4.240, for example by setting the Maven property h2.version.",
+                    faulty.group());
         }
         warnIfClosedOnExit(connection);
         try (Statement statement = connection.createStatement()) {

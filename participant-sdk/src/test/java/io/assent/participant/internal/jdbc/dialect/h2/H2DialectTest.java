@@ -20,6 +20,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -55,18 +57,19 @@ class H2DialectTest {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"2.5.250", "2.5.252", "2.6.260"})
     @ExtendWith(OutputCaptureExtension.class)
-    void startupWarnsOnlyOfTheVersionThatLosesPartOfABranch(CapturedOutput log) throws SQLException {
+    void startupWarnsOnlyOfAVersionThatLosesPartOfABranch(String version, CapturedOutput log) throws SQLException {
         try (Connection connection = spy(DatabaseServer.connect(url))) {
             DatabaseMetaData database = mock(DatabaseMetaData.class);
-            when(database.getDatabaseProductVersion()).thenReturn("2.4.240 (date)", "2.5.252 (date)");
+            when(database.getDatabaseProductVersion()).thenReturn("2.4.240 (date)", version + " (date)");
             when(connection.getMetaData()).thenReturn(database);
 
             dialect.makeReady(connection, 1);
             assertThat(log).doesNotContain("h2.version");
             dialect.makeReady(connection, 1);
-            assertThat(log).contains("H2 2.5.252", "h2.version");
+            assertThat(log).contains("H2 " + version, "h2.version");
         }
     }
 
