@@ -4,7 +4,7 @@
 # The resolver:     docker build -t assent-resolver --build-arg JAR=resolver/target/assent-resolver.jar .
 
 # The wrapper would download this version of Maven.
-FROM maven:3.9.11-eclipse-temurin-25-noble AS build
+FROM maven:3.10.3-eclipse-temurin-25-noble AS build
 WORKDIR /src
 COPY . .
 # This step builds every jar and precedes the argument, so that the three images share it.
@@ -40,7 +40,7 @@ ENV SERVER_ADDRESS=0.0.0.0 \
     ASSENT_NODE_DATA_DIR=/data
 # There is no HEALTHCHECK, because the port and TLS are configurable. Compose and Helm probe /actuator/health/readiness.
 # With a read-only root file system, mount a writable /tmp: docker run --read-only --tmpfs /tmp
-# TrimNativeHeapInterval releases unused native memory. It is not in jvm.options because early Java 21 updates reject it.
+# TrimNativeHeapInterval releases unused native memory.
 # The heap gets 40% of the memory. The rest is for the JVM itself and for the store, which takes up to about 200 MB.
 # The node unpacks the native library of RocksDB into /data, or into /tmp if /data is mounted with noexec.
 ENTRYPOINT ["java", "-XX:MaxRAMPercentage=40", "-XX:TrimNativeHeapInterval=10000", \

@@ -9,7 +9,7 @@
     <parent>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-starter-parent</artifactId>
-        <version>4.1.2</version>
+        <version>4.2.1</version>
         <relativePath/>
     </parent>
 
@@ -68,72 +68,65 @@
     </modules>
 
     <properties>
-        <!-- The language level. Releases are built and run on the newest installed JDK from this level on. -->
-        <java.version>21</java.version>
+        <java.version>25</java.version>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
         <!-- Overrides of Spring Boot's choice. -->
+        <!-- Later versions keep only part of a prepared branch if they are killed during its commit. -->
         <h2.version>2.4.240</h2.version>
-        <!-- Earlier versions load the tests in Maven's own JVM when there are several forks, which fails on JDK 17. -->
-        <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
-        <maven-failsafe-plugin.version>3.6.1</maven-failsafe-plugin.version>
+        <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
+        <maven-failsafe-plugin.version>3.7.0</maven-failsafe-plugin.version>
 
         <!-- Libraries that Spring Boot does not manage. -->
-        <archunit.version>1.5.0</archunit.version>
-        <aws-jdbc-wrapper.version>2.6.8</aws-jdbc-wrapper.version>
+        <archunit.version>1.5.1</archunit.version>
+        <aws-jdbc-wrapper.version>4.4.0</aws-jdbc-wrapper.version>
         <commons-math3.version>3.6.1</commons-math3.version>
-        <datasource-proxy.version>1.11.0</datasource-proxy.version>
+        <datasource-proxy.version>1.11.1</datasource-proxy.version>
         <druid.version>1.2.28</druid.version>
         <dynamic-datasource.version>4.5.0</dynamic-datasource.version>
-        <feign.version>13.6</feign.version>
+        <feign.version>13.17</feign.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <helm-java.version>0.0.21</helm-java.version>
-        <jdbi.version>3.49.5</jdbi.version>
+        <jdbi.version>3.56.0</jdbi.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
-        <mybatis.version>3.5.19</mybatis.version>
-        <mybatis-plus.version>3.5.16</mybatis-plus.version>
-        <mybatis-spring.version>4.0.0</mybatis-spring.version>
+        <mybatis.version>3.6.0</mybatis.version>
+        <mybatis-plus.version>3.5.19</mybatis-plus.version>
+        <mybatis-spring.version>4.1.0</mybatis-spring.version>
         <p6spy.version>3.9.1</p6spy.version>
         <picocli.version>4.7.7</picocli.version>
-        <ratis.version>3.3.0</ratis.version>
+        <ratis.version>3.3.1</ratis.version>
         <resilience4j.version>2.4.0</resilience4j.version>
-        <rocksdb.version>10.10.1.1</rocksdb.version>
+        <rocksdb.version>11.14.0</rocksdb.version>
         <sa-token.version>1.44.0</sa-token.version>
         <shedlock.version>6.9.2</shedlock.version>
-        <spring-cloud.version>5.0.4</spring-cloud.version>
-        <spring-cloud-circuitbreaker.version>5.0.3</spring-cloud-circuitbreaker.version>
+        <spring-cloud.version>5.1.1</spring-cloud.version>
+        <spring-cloud-circuitbreaker.version>5.1.0</spring-cloud-circuitbreaker.version>
         <spring-modulith.version>2.1.1</spring-modulith.version>
         <spring-retry.version>2.0.13</spring-retry.version>
-        <springdoc.version>3.1.1</springdoc.version>
-        <structured-fields.version>0.4</structured-fields.version>
-        <vavr.version>0.10.7</vavr.version>
-        <wiremock.version>3.13.2</wiremock.version>
+        <springdoc.version>3.4.0</springdoc.version>
+        <structured-fields.version>0.6</structured-fields.version>
+        <vavr.version>1.1.0</vavr.version>
+        <wiremock.version>3.13.3</wiremock.version>
 
-        <!-- Tools of the build. Error Prone stays at the last line that a compiler on 17 can still load. -->
-        <error-prone.version>2.42.0</error-prone.version>
-        <nullaway.version>0.14.3</nullaway.version>
+        <!-- Tools of the build. -->
+        <error-prone.version>2.54.0</error-prone.version>
+        <nullaway.version>0.14.4</nullaway.version>
         <!-- Off: InvalidParam (guesses typing errors in Javadoc from similar words, mostly wrongly). -->
         <error-prone.checks>-XepExcludedPaths:.*/target/generated-.* -Xep:InvalidParam:OFF</error-prone.checks>
-        <checkstyle.version>12.3.1</checkstyle.version>
+        <checkstyle.version>14.6.0</checkstyle.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
-        <exec-maven-plugin.version>3.6.3</exec-maven-plugin.version>
-        <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
-        <license-maven-plugin.version>2.7.1</license-maven-plugin.version>
+        <flatten-maven-plugin.version>1.10.2</flatten-maven-plugin.version>
+        <license-maven-plugin.version>2.11.0</license-maven-plugin.version>
         <maven-checkstyle-plugin.version>3.6.0</maven-checkstyle-plugin.version>
         <maven-gpg-plugin.version>3.2.8</maven-gpg-plugin.version>
-        <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
-        <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
-
-        <!-- What "check" complains about, "mvn spotless:apply" rewrites, and where Maven runs on a JDK before 21,
-             "mvn -pl :assent-launcher verify -Dlint -DskipTests -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
-        <format>check</format>
+        <spotless-maven-plugin.version>3.12.0</spotless-maven-plugin.version>
 
         <!-- Set by modules whose tests have Mockito on the class path. -->
         <test.agent/>
         <!-- Mockito appends to the boot class path, which makes the JVM warn if it uses class data sharing. -->
         <test.mockito>-javaagent:@{org.mockito:mockito-core:jar} -Xshare:off</test.mockito>
         <!-- Ratis and RocksDB use native code, and Netty uses Unsafe. See deploy/jvm.options. -->
-        <test.access>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</test.access>
+        <test.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.access>
         <!-- Most test JVMs are too short-lived to repay the optimising compiler. Without it, the code cache is so small
              that the JVM would keep discarding compiled code, each time with a full collection. -->
         <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m</test.jvm>
@@ -281,29 +274,10 @@
             <plugins>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
-                    <artifactId>maven-toolchains-plugin</artifactId>
-                    <version>${maven-toolchains-plugin.version}</version>
-                </plugin>
-                <plugin>
-                    <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-compiler-plugin</artifactId>
                     <configuration>
                         <parameters>true</parameters>
                         <annotationProcessorPathsUseDepMgmt>true</annotationProcessorPathsUseDepMgmt>
-                        <!-- The compiler runs in Maven's JVM, with .mvn/jvm.config. Only a toolchain needs a separate
-                             process, to which the -J options apply. -->
-                        <compilerArgs>
-                            <!-- The compiler's process is too short-lived to repay the optimising JIT compiler. -->
-                            <arg>-J-XX:TieredStopAtLevel=1</arg>
-                            <arg>-J-XX:+UseSerialGC</arg>
-                            <arg>-J-XX:MetaspaceSize=256m</arg>
-                            <arg>-J-XX:ReservedCodeCacheSize=512m</arg>
-                            <arg>-J-Xms512m</arg>
-                            <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
-                            <arg>-J-XX:+UseTransparentHugePages</arg>
-                            <arg>-J-XX:+UnlockDiagnosticVMOptions</arg>
-                            <arg>-J-XX:-BytecodeVerificationRemote</arg>
-                        </compilerArgs>
                     </configuration>
                 </plugin>
                 <plugin>
@@ -402,12 +376,12 @@
                         <configuration>
                             <rules>
                                 <requireMavenVersion>
-                                    <version>[3.8.6,)</version>
-                                    <message>Maven 3.8.6 or newer is needed: install it or use ./mvnw.</message>
+                                    <version>[3.10.0,)</version>
+                                    <message>Maven 3.10 or later is required. Install it, or use ./mvnw.</message>
                                 </requireMavenVersion>
                                 <requireJavaVersion>
-                                    <version>[17,)</version>
-                                    <message>Maven must run on Java 17 or newer (the code is compiled by an installed JDK of version 21 or newer).</message>
+                                    <version>[${java.version},)</version>
+                                    <message>JDK ${java.version} or later is required. Install it, and set JAVA_HOME to its directory.</message>
                                 </requireJavaVersion>
                             </rules>
                         </configuration>
@@ -591,7 +565,7 @@
             </build>
         </profile>
         <profile>
-            <!-- With -Dlint: Error Prone, NullAway, Checkstyle and ArchUnit. Other profiles add the formatter. -->
+            <!-- With -Dlint: Error Prone, NullAway, Checkstyle, ArchUnit and the formatter. -->
             <id>lint</id>
             <activation>
                 <property>
@@ -620,7 +594,7 @@
                                         <version>${nullaway.version}</version>
                                     </path>
                                 </annotationProcessorPaths>
-                                <compilerArgs combine.children="append">
+                                <compilerArgs>
                                     <!-- Off: processing (annotations that only the container reads have no processor), classfile
                                          (libraries refer to annotations that they do not ship), path (a module may have
                                          no sources yet, a library's manifest may name files that are not there), serial (nothing
@@ -629,20 +603,6 @@
                                     <arg>-Werror</arg>
                                     <arg>-XDcompilePolicy=simple</arg>
                                     <arg>--should-stop=ifError=FLOW</arg>
-                                    <!-- NullAway reads type annotations of class files; JDK 21 keeps them only when asked. -->
-                                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                                    <!-- Guava inside Error Prone uses Unsafe; JDK 24 and later would warn on every build. -->
-                                    <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                                 </compilerArgs>
                             </configuration>
                             <executions>
@@ -724,86 +684,15 @@
                             </execution>
                         </executions>
                     </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <id>maven-runs-on-the-language-level</id>
-            <activation>
-                <jdk>[21,)</jdk>
-                <property>
-                    <name>lint</name>
-                </property>
-            </activation>
-            <build>
-                <plugins>
                     <plugin>
                         <groupId>com.diffplug.spotless</groupId>
                         <artifactId>spotless-maven-plugin</artifactId>
                         <executions>
                             <execution>
                                 <id>format</id>
-                                <phase>verify</phase>
                                 <goals>
-                                    <goal>${format}</goal>
+                                    <goal>check</goal>
                                 </goals>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <!-- Selects an installed JDK 21 or newer for compiling and testing. The formatter parses with the JDK that
-                 runs it, so the launcher module starts Maven once more on the selected JDK to check all modules. -->
-            <id>maven-runs-on-an-older-jdk</id>
-            <activation>
-                <jdk>(,21)</jdk>
-            </activation>
-            <properties>
-                <spotlessFiles>.*</spotlessFiles>
-            </properties>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.codehaus.mojo</groupId>
-                        <artifactId>build-helper-maven-plugin</artifactId>
-                        <dependencies>
-                            <dependency>
-                                <groupId>org.apache.maven.plugins</groupId>
-                                <artifactId>maven-toolchains-plugin</artifactId>
-                                <version>${maven-toolchains-plugin.version}</version>
-                            </dependency>
-                        </dependencies>
-                        <executions>
-                            <execution>
-                                <id>discover-jdks</id>
-                                <goals>
-                                    <goal>bsh-property</goal>
-                                </goals>
-                                <configuration>
-                                    <source>source(session.request.multiModuleProjectDirectory + "/.mvn/discover-jdks.bsh");</source>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-toolchains-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <!-- Maven prints this id when the goal fails: it is the advice. -->
-                                <id>install-a-JDK-of-version-21-or-newer</id>
-                                <goals>
-                                    <goal>toolchain</goal>
-                                </goals>
-                                <configuration>
-                                    <toolchains>
-                                        <jdk>
-                                            <version>[21,)</version>
-                                        </jdk>
-                                    </toolchains>
-                                </configuration>
                             </execution>
                         </executions>
                     </plugin>

@@ -235,13 +235,6 @@
                     <artifactId>json-schema-validator</artifactId>
                     <version>${json-schema-validator.version}</version>
                     <scope>test</scope>
-                    <exclusions>
-                        <!-- Spring MVC would accept and produce YAML in the tests, unlike in production. -->
-                        <exclusion>
-                            <groupId>tools.jackson.dataformat</groupId>
-                            <artifactId>jackson-dataformat-yaml</artifactId>
-                        </exclusion>
-                    </exclusions>
                 </dependency>
                 <dependency>
                     <groupId>org.wiremock</groupId>

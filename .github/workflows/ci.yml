@@ -27,7 +27,7 @@ jobs:
       - name: Install what the following steps need
         run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git procps unzip
+          apt-get install -y -qq --no-install-recommends bzip2 ca-certificates curl git procps unzip
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v5
         with:
@@ -38,9 +38,11 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+      - name: Put the wrapper's Maven on the PATH
+        run: ./mvnw -B --version | sed -n 's|^Maven home. \(.*\)|\1/bin|p' >>"$GITHUB_PATH"
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -40,13 +40,12 @@
 
     <properties>
         <!-- Same values as in the root POM. -->
-        <java.version>21</java.version>
-        <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
+        <java.version>25</java.version>
+        <flatten-maven-plugin.version>1.10.2</flatten-maven-plugin.version>
         <maven-gpg-plugin.version>3.2.8</maven-gpg-plugin.version>
-        <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
-        <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
+        <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
-        <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
+        <spotless-maven-plugin.version>3.12.0</spotless-maven-plugin.version>
         <!-- The rewritten sources of the module in the directory "shared.module". -->
         <shared.sources>${project.build.directory}/generated-shared</shared.sources>
         <!-- The tests run only in the profiles "system" and "full". -->
@@ -113,21 +112,6 @@
                             </configuration>
                         </execution>
                     </executions>
-                </plugin>
-                <plugin>
-                    <groupId>org.apache.maven.plugins</groupId>
-                    <artifactId>maven-compiler-plugin</artifactId>
-                    <configuration>
-                        <compilerArgs>
-                            <arg>-J-XX:TieredStopAtLevel=1</arg>
-                            <arg>-J-XX:+UseSerialGC</arg>
-                            <arg>-J-XX:MetaspaceSize=256m</arg>
-                            <arg>-J-XX:ReservedCodeCacheSize=512m</arg>
-                            <arg>-J-Xms512m</arg>
-                            <arg>-J-XX:+UnlockDiagnosticVMOptions</arg>
-                            <arg>-J-XX:-BytecodeVerificationRemote</arg>
-                        </compilerArgs>
-                    </configuration>
                 </plugin>
             </plugins>
         </pluginManagement>
@@ -196,9 +180,8 @@
             </properties>
         </profile>
         <profile>
-            <id>maven-runs-on-the-language-level</id>
+            <id>lint</id>
             <activation>
-                <jdk>[21,)</jdk>
                 <property>
                     <name>lint</name>
                 </property>
@@ -214,58 +197,6 @@
                                 <goals>
                                     <goal>check</goal>
                                 </goals>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <id>maven-runs-on-an-older-jdk</id>
-            <activation>
-                <jdk>(,21)</jdk>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.codehaus.mojo</groupId>
-                        <artifactId>build-helper-maven-plugin</artifactId>
-                        <dependencies>
-                            <dependency>
-                                <groupId>org.apache.maven.plugins</groupId>
-                                <artifactId>maven-toolchains-plugin</artifactId>
-                                <version>${maven-toolchains-plugin.version}</version>
-                            </dependency>
-                        </dependencies>
-                        <executions>
-                            <execution>
-                                <id>discover-jdks</id>
-                                <goals>
-                                    <goal>bsh-property</goal>
-                                </goals>
-                                <configuration>
-                                    <source>source(session.request.multiModuleProjectDirectory + "/.mvn/discover-jdks.bsh");</source>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-toolchains-plugin</artifactId>
-                        <version>${maven-toolchains-plugin.version}</version>
-                        <executions>
-                            <execution>
-                                <id>install-a-JDK-of-version-21-or-newer</id>
-                                <goals>
-                                    <goal>toolchain</goal>
-                                </goals>
-                                <configuration>
-                                    <toolchains>
-                                        <jdk>
-                                            <version>[21,)</version>
-                                        </jdk>
-                                    </toolchains>
-                                </configuration>
                             </execution>
                         </executions>
                     </plugin>

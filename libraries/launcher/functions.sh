@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Functions for the scripts that build the jars and start servers. They run in the root of the repository.
 
-MIN_JAVA_VERSION=21
+MIN_JAVA_VERSION=25
 FAST_START=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 # The servers run from this directory. The system tests add archives of their classes to it: see TestJars.
 # shellcheck disable=SC2034 # The scripts use it.
@@ -34,8 +34,13 @@ find_jdk() {
     return 1
 }
 
+# Prints the installed Maven if it is 3.10 or later, and otherwise the wrapper.
 find_maven() {
-    if command -v mvn >/dev/null 2>&1; then echo mvn; else echo ./mvnw; fi
+    if JAVA_HOME=$(find_jdk) mvn -B --version 2>/dev/null | grep -E '^Apache Maven (3\.[1-9][0-9]|[4-9])\.' >/dev/null; then
+        echo mvn
+    else
+        echo ./mvnw
+    fi
 }
 
 # is_outdated <file> <module>...: succeeds if the file is missing or older than a source file of the modules.

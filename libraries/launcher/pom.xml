@@ -47,53 +47,5 @@
                 </dependency>
             </dependencies>
         </profile>
-        <profile>
-            <!-- Checks the formatting of all modules; see the same profile in the root project. The check runs here
-                 because this module builds in parallel with the protocol module, whereas nothing builds in parallel
-                 with the root project. -->
-            <id>maven-runs-on-an-older-jdk</id>
-            <activation>
-                <jdk>(,21)</jdk>
-                <property>
-                    <name>lint</name>
-                </property>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.codehaus.mojo</groupId>
-                        <artifactId>exec-maven-plugin</artifactId>
-                        <version>${exec-maven-plugin.version}</version>
-                        <executions>
-                            <execution>
-                                <id>format</id>
-                                <phase>verify</phase>
-                                <goals>
-                                    <goal>exec</goal>
-                                </goals>
-                                <configuration>
-                                    <executable>java</executable>
-                                    <workingDirectory>${maven.multiModuleProjectDirectory}</workingDirectory>
-                                    <arguments>
-                                        <argument>@${maven.multiModuleProjectDirectory}/.mvn/jvm.config</argument>
-                                        <argument>-Dmaven.home=${maven.home}</argument>
-                                        <argument>-Dmaven.multiModuleProjectDirectory=${maven.multiModuleProjectDirectory}</argument>
-                                        <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-                                        <argument>-Dclassworlds.conf=${maven.home}/bin/m2.conf</argument>
-                                        <argument>-classpath</argument>
-                                        <argument>${maven.home}/boot/*</argument>
-                                        <argument>org.codehaus.plexus.classworlds.launcher.Launcher</argument>
-                                        <argument>--quiet</argument>
-                                        <argument>--batch-mode</argument>
-                                        <argument>-DspotlessFiles=${spotlessFiles}</argument>
-                                        <argument>spotless:${format}</argument>
-                                    </arguments>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
     </profiles>
 </project>

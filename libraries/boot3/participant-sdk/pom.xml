@@ -15,28 +15,28 @@
 
     <properties>
         <shared.module>participant-sdk</shared.module>
-        <boot3.jackson3.version>3.1.7</boot3.jackson3.version>
+        <boot3.jackson3.version>3.1.9</boot3.jackson3.version>
         <boot3.spring-cloud.version>4.3.0</boot3.spring-cloud.version>
         <boot3.spring-cloud-circuitbreaker.version>3.3.0</boot3.spring-cloud-circuitbreaker.version>
         <boot3.spring-modulith.version>1.4.3</boot3.spring-modulith.version>
-        <boot3.mybatis-spring.version>3.0.5</boot3.mybatis-spring.version>
+        <boot3.mybatis-spring.version>3.0.6</boot3.mybatis-spring.version>
         <!-- Same values as in the root POM. -->
-        <aws-jdbc-wrapper.version>2.6.8</aws-jdbc-wrapper.version>
-        <datasource-proxy.version>1.11.0</datasource-proxy.version>
+        <aws-jdbc-wrapper.version>4.4.0</aws-jdbc-wrapper.version>
+        <datasource-proxy.version>1.11.1</datasource-proxy.version>
         <druid.version>1.2.28</druid.version>
         <dynamic-datasource.version>4.5.0</dynamic-datasource.version>
-        <feign.version>13.6</feign.version>
-        <jdbi.version>3.49.5</jdbi.version>
-        <mybatis.version>3.5.19</mybatis.version>
-        <mybatis-plus.version>3.5.16</mybatis-plus.version>
+        <feign.version>13.17</feign.version>
+        <jdbi.version>3.56.0</jdbi.version>
+        <mybatis.version>3.6.0</mybatis.version>
+        <mybatis-plus.version>3.5.19</mybatis-plus.version>
         <p6spy.version>3.9.1</p6spy.version>
         <resilience4j.version>2.4.0</resilience4j.version>
         <sa-token.version>1.44.0</sa-token.version>
         <shedlock.version>6.9.2</shedlock.version>
         <spring-retry.version>2.0.13</spring-retry.version>
-        <structured-fields.version>0.4</structured-fields.version>
-        <vavr.version>0.10.7</vavr.version>
-        <wiremock.version>3.13.2</wiremock.version>
+        <structured-fields.version>0.6</structured-fields.version>
+        <vavr.version>1.1.0</vavr.version>
+        <wiremock.version>3.13.3</wiremock.version>
         <release.skip.repository>false</release.skip.repository>
     </properties>
 

@@ -3,7 +3,7 @@
  *
  *   delay <device> <microseconds>
  *
- * The device exists until the process ends. Java 21 cannot create one, and not every kernel has netem.
+ * The device exists until the process ends. Not every kernel has netem.
  */
 #define _GNU_SOURCE
 #include <err.h>

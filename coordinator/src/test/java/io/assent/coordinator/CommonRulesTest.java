@@ -153,11 +153,11 @@ class CommonRulesTest {
         assertThat(reply.text("/type")).isEqualTo("about:blank");
     }
 
-    @Test
-    void rejectsABodyThatIsNotSentAsJson() {
-        HttpRequest.Builder form = HttpRequest.newBuilder()
-                .header("Content-Type", "application/x-www-form-urlencoded")
-                .POST(BodyPublishers.ofString("{}"));
+    @ParameterizedTest
+    @ValueSource(strings = {"application/x-www-form-urlencoded", "application/yaml"})
+    void rejectsABodyThatIsNotSentAsJson(String type) {
+        HttpRequest.Builder form =
+                HttpRequest.newBuilder().header("Content-Type", type).POST(BodyPublishers.ofString("{}"));
 
         Api.Reply reply = api.send(form, "/v1/transactions").expect(415);
 

@@ -6,8 +6,6 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.dialect.Dialects;
 import io.assent.protocol.Repository;
 import io.swagger.v3.core.util.Yaml31;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -135,12 +133,7 @@ final class ResponseValidator {
         return segment.replace("/", "~1");
     }
 
-    /** Uses Swagger's YAML parser, because that of Jackson 3 would give the server under test a YAML converter. */
     static JsonNode read(Path file) {
-        try {
-            return JSON.readTree(Yaml31.mapper().readTree(file.toFile()).toString());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Yaml31.mapper().readTree(file);
     }
 }

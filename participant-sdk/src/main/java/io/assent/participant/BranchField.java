@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.greenbytes.http.sfv.ListElement;
-import org.greenbytes.http.sfv.OuterList;
 import org.greenbytes.http.sfv.Parameters;
+import org.greenbytes.http.sfv.SfList;
 import org.greenbytes.http.sfv.StringItem;
 import org.greenbytes.http.sfv.TokenItem;
 import org.jspecify.annotations.Nullable;
@@ -129,7 +129,7 @@ public final class BranchField {
         parameters.put("calls", member.calls());
         parameters.put("seen", branch.seen() == 1 ? null : branch.seen());
         parameters.put("one-phase", member.onePhase() ? true : null);
-        parameters.put("vote", member.vote() == null ? null : TokenItem.valueOf(tokenOf(member.vote())));
+        parameters.put("vote", member.vote() == null ? null : TokenItem.of(tokenOf(member.vote())));
         if (reason != null && reason.message() != null) {
             ReasonParameter.put(parameters, reason.message());
             parameters.put("deadlock", reason.code() == AbortReason.Code.DEADLOCK ? true : null);
@@ -178,7 +178,7 @@ public final class BranchField {
     public static String withRejection(String value, String message) {
         Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
         ReasonParameter.put(parameters, message);
-        String extended = value + Parameters.valueOf(parameters).serialize();
+        String extended = value + Parameters.of(parameters).serialize();
         return extended.length() > BRANCH_LIMIT ? value : extended;
     }
 
@@ -222,7 +222,7 @@ public final class BranchField {
      * or the value would be too long.
      */
     public static String writeParticipants(Set<String> participants) {
-        return omitIfTooLong(serialize(participants.stream().sorted().map(StringItem::valueOf)));
+        return omitIfTooLong(serialize(participants.stream().sorted().map(StringItem::of)));
     }
 
     /**
@@ -259,10 +259,10 @@ public final class BranchField {
     /** Returns an item with those parameters that are not null. */
     private static StringItem itemOf(String participant, Map<String, @Nullable Object> parameters) {
         parameters.values().removeIf(Objects::isNull);
-        return StringItem.valueOf(participant).withParams(Parameters.valueOf(parameters));
+        return StringItem.of(participant).withParams(Parameters.of(parameters));
     }
 
     private static String serialize(Stream<ListElement<?>> items) {
-        return OuterList.valueOf(items.toList()).serialize();
+        return SfList.of(items.toList()).serialize();
     }
 }

@@ -44,7 +44,7 @@ final class BranchFieldParser {
         String transaction = null;
         OptionalWork.Result optionalWork = null;
         for (ListElement<?> element : elements(lines)) {
-            Parameters parameters = element.getParams();
+            Parameters parameters = element.params();
             transaction = soleTransaction(transaction, string(parameters, "transaction"));
             optionalWork = optionalResult(parameters); // The sender appends this parameter to the last item.
             if (isEndMarker(element)) {
@@ -69,7 +69,7 @@ final class BranchFieldParser {
      */
     static @Nullable String rejection(List<String> lines) {
         for (ListElement<?> element : elements(lines)) {
-            String reason = element instanceof TokenItem end ? ReasonParameter.read(end.getParams()) : null;
+            String reason = element instanceof TokenItem end ? ReasonParameter.read(end.params()) : null;
             if (reason != null) {
                 return reason;
             }
@@ -87,9 +87,9 @@ final class BranchFieldParser {
         List<LiveMember> branches = new ArrayList<>();
         for (ListElement<?> element : elements(lines)) {
             String participant = participantId(element);
-            String token = string(element.getParams(), "token");
+            String token = string(element.params(), "token");
             if (token != null) {
-                branches.add(new LiveMember(participant, token, string(element.getParams(), "endpoint")));
+                branches.add(new LiveMember(participant, token, string(element.params(), "endpoint")));
             }
         }
         return branches;
@@ -187,9 +187,9 @@ final class BranchFieldParser {
             return null;
         }
         if (item instanceof IntegerItem number
-                && number.getAsLong() >= minimum
-                && number.getAsLong() <= Integer.MAX_VALUE) {
-            return (int) number.getAsLong();
+                && number.longValue() >= minimum
+                && number.longValue() <= Integer.MAX_VALUE) {
+            return (int) number.longValue();
         }
         throw new MalformedBranchFieldException(
                 "the parameter " + key + " is not an integer of at least " + minimum, null);

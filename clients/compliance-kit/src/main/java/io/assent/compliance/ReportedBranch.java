@@ -39,12 +39,12 @@ final class ReportedBranch {
 
     private void mergeEntry(ListElement<?> entry) {
         if (!entry.serialize().startsWith("\"" + ServiceUnderTest.PARTICIPANT + "\";")
-                || !entry.getParams().containsKey("endpoint")) {
+                || !entry.params().containsKey("endpoint")) {
             throw new Violation("Assent-Branch has " + entry.serialize()
                     + " instead of the quoted value of ASSENT_PARTICIPANT with an endpoint.");
         }
         Map<String, Object> reported = new HashMap<>(Map.of("participant", ServiceUnderTest.PARTICIPANT));
-        entry.getParams().forEach((name, item) -> {
+        entry.params().forEach((name, item) -> {
             if (FIELDS.containsKey(name)) {
                 reported.put(FIELDS.get(name), item.get());
             } else if (name.equals("protocols")) {
@@ -66,7 +66,7 @@ final class ReportedBranch {
                 .parseList()
                 .get();
         return !items.isEmpty()
-                && items.getLast().getParams().get("transaction") instanceof StringItem named
+                && items.getLast().params().get("transaction") instanceof StringItem named
                 && named.get().equals(id);
     }
 

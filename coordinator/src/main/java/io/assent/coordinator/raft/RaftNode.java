@@ -460,8 +460,8 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         }
         fail(
                 "The Raft server closed group " + group.number()
-                        + ". This happens when the other nodes have removed replica " + localReplica.id()
-                        + " from the group.",
+                        + ". Either the other nodes have removed replica " + localReplica.id()
+                        + " from the group, or its files can no longer be written and an earlier error names the cause.",
                 null);
     }
 

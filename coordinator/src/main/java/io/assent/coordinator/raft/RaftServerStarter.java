@@ -191,6 +191,7 @@ final class RaftServerStarter {
             ChangingReplica.prepare(files, localReplica.id());
         }
         files.checkVote(0); // Ratis parses this file before the other checks can run.
+        files.membership().prepareToOpen();
         log.useFiles(files);
         // Set for each group, because a single node may have grown into a cluster since it started.
         RatisSettings.configureFirstElection(

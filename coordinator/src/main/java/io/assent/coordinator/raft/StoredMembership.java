@@ -6,6 +6,7 @@ import io.assent.protocol.state.ClusterNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The file {@code raft-meta.conf}, in which Ratis copies the last applied entry that lists a group's members.
  *
- * <p>Once that entry is purged from the log, the file is the only record of the members. Ratis nevertheless ignores a
- * failure to write or read it, and then falls back to the initial members, which may include removed replicas.
+ * <p>Once that entry is purged from the log, the file is the only record of the members. If it is missing, Ratis falls
+ * back to the initial members, which may include removed replicas.
  *
  * @param directory the directory that contains the group's log segments
  */
@@ -81,6 +82,17 @@ record StoredMembership(Path directory) {
      */
     static boolean wasApplied(LogEntryProto stored) {
         return stored.getTerm() != 0;
+    }
+
+    /**
+     * Removes the files for which Ratis would refuse to open the group before {@link #recover} can run: an unreadable
+     * entry, and its copy of the initial members. The node passes those members at each start, and they can change.
+     */
+    void prepareToOpen() throws IOException {
+        Files.deleteIfExists(directory.resolve("raft-meta.bootstrap"));
+        if (Files.exists(file()) && read() == null) {
+            Files.move(file(), directory.resolve("raft-meta.broken"), StandardCopyOption.REPLACE_EXISTING);
+        }
     }
 
     /**

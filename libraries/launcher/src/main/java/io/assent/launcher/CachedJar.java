@@ -47,7 +47,7 @@ public final class CachedJar {
     /** Archives the classes that the processes of {@link #application} have loaded so far. They may still be running. */
     public void writeArchive() throws IOException {
         Set<String> classes = loadedClasses();
-        // A JVM lists its resolved constants as it exits. Linking, which Java 24 added, saves time only with them.
+        // A JVM lists its resolved constants as it exits. Linking saves time only with them.
         boolean link = classes.stream().anyMatch(line -> line.startsWith("@cp "));
         Path work = Files.createTempDirectory(Watchdog.temporaryDirectory(), "archive");
         try {

@@ -25,7 +25,7 @@ public final class Jvm {
             "-XX:+IgnoreUnrecognizedVMOptions",
             "-XX:+UseTransparentHugePages",
             "--enable-native-access=ALL-UNNAMED",
-            "-Dsun.misc.unsafe.memory.access=allow");
+            "--sun-misc-unsafe-memory-access=allow");
 
     /**
      * The options that a JVM inherits from this one. The tests and the demo turn off bytecode verification, which takes

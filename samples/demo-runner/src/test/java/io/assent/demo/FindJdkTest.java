@@ -41,19 +41,19 @@ class FindJdkTest {
 
     @Test
     void prefersJavaHomeAndKeepsTheSpacesInItsPath() throws IOException {
-        String home = fakeJdk("21").toString();
+        String home = fakeJdk("25").toString();
 
         assertThat(findJdk(home)).isEqualTo(home);
     }
 
     @Test
     void skipsAJdkThatIsTooOld() throws IOException {
-        assertThat(findJdk(fakeJdk("17").toString())).isEqualTo(REAL_JDK);
+        assertThat(findJdk(fakeJdk("21").toString())).isEqualTo(REAL_JDK);
     }
 
     @Test
     void skipsARuntimeWithoutACompiler() throws IOException {
-        Path home = fakeJdk("21");
+        Path home = fakeJdk("25");
         Files.delete(home.resolve("bin/javac"));
 
         assertThat(findJdk(home.toString())).isEqualTo(REAL_JDK);

@@ -1,6 +1,5 @@
 package io.assent.coordinator.rest.openapi;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.assent.protocol.api.ActionReceiptView;
 import io.assent.protocol.api.ActionsView;
 import io.assent.protocol.api.BatchAnswer;
@@ -47,6 +46,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.http.HttpStatus;
+import tools.jackson.databind.JsonNode;
 
 /** Builds the OpenAPI document at {@code /v3/api-docs} from the controllers and {@code api-operations.yaml}. */
 @Configuration(proxyBeanMethods = false)

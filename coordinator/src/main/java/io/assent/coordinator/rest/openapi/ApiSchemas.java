@@ -1,6 +1,5 @@
 package io.assent.coordinator.rest.openapi;
 
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchRequest;
@@ -29,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.support.PropertiesLoaderUtils;
 import org.springframework.stereotype.Component;
+import tools.jackson.databind.type.TypeFactory;
 
 /**
  * Adds to the OpenAPI schemas what the Java types of the API records do not express: the enum values of string fields,
@@ -78,8 +78,9 @@ final class ApiSchemas implements ModelConverter {
         if (!others.hasNext()) {
             return null;
         }
-        Class<?> described =
-                TypeFactory.defaultInstance().constructType(type.getType()).getRawClass();
+        Class<?> described = TypeFactory.createDefaultInstance()
+                .constructType(type.getType())
+                .getRawClass();
         if (!described.getName().startsWith(PACKAGE)) {
             return others.next().resolve(type, context, others);
         }

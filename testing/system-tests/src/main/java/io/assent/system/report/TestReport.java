@@ -32,7 +32,7 @@ import org.xml.sax.SAXException;
  * </ul>
  *
  * <p>The scripts in {@code .ci} launch this file as a source program on the default JDK, so that it also works after a
- * failed build. It must therefore stay a single Java 17 file without dependencies.
+ * failed build. It must therefore stay a single file without dependencies.
  */
 public final class TestReport {
 

@@ -79,7 +79,7 @@ class CommandLineIT {
         List<String> command = List.of(
                 Jvm.tool("java"),
                 // Fails if the cache cannot be used, instead of starting slowly.
-                Runtime.version().feature() >= 25 ? "-XX:AOTMode=on" : "-Xshare:auto",
+                "-XX:AOTMode=on",
                 "@" + home.resolve("options"),
                 "-jar",
                 home.resolve("assent-coordinator.jar").toString(),

@@ -1,6 +1,7 @@
 package io.assent.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
@@ -56,13 +57,13 @@ class JvmOptionsTest {
                 .toList();
     }
 
-    /** Before adding a name here, run {@code java @deploy/jvm.options -version} on Java 21.0.0. */
+    /** Before adding a name here, run {@code java @deploy/jvm.options -version} on Java 25.0.0. */
     @Test
-    void containsOnlyOptionsOfTheFirstJava21Release() throws IOException {
+    void containsOnlyOptionsOfTheFirstJava25Release() throws IOException {
         assertThat(optionsIn(OPTIONS))
                 .extracting(option -> option.replaceAll("^-XX:[+-]?|=.*", ""))
                 .isSubsetOf(
-                        "-Dsun.misc.unsafe.memory.access",
+                        "--sun-misc-unsafe-memory-access",
                         "ExitOnOutOfMemoryError",
                         "FreqInlineSize",
                         "InitialRAMPercentage",
@@ -86,10 +87,11 @@ class JvmOptionsTest {
     @ValueSource(strings = {TRIM, "-XX:+UseTransparentHugePages"})
     @SystemTest
     void unpackOmitsOnlyTheOptionThatTheJvmRejects(String rejected) throws IOException {
-        String output = unpack(21, rejected);
+        String output = unpack(25, rejected);
 
         assertThat(optionsIn(home.resolve("unpacked/options")))
                 .doesNotContain(rejected)
+                .filteredOn(option -> !List.of(UNLOCK, NO_ADAPTERS).contains(option))
                 .hasSameSizeAs(optionsIn(OPTIONS));
         assertThat(output).contains("Omitting " + rejected);
     }
@@ -113,6 +115,12 @@ class JvmOptionsTest {
                 .contains("-XX:AOTCache=")
                 .doesNotContain(UNLOCK, NO_ADAPTERS);
         assertThat(output).contains("Omitting " + NO_ADAPTERS);
+    }
+
+    @Test
+    @SystemTest
+    void unpackRejectsAnOlderJava() {
+        assertThatThrownBy(() -> unpack(21, "")).hasMessageContaining("is Java 21. Set JAVA_HOME to Java 25 or newer.");
     }
 
     @Test

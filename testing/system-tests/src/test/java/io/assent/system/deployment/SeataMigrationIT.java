@@ -2,19 +2,16 @@ package io.assent.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Command;
-import io.assent.launcher.Directories;
 import io.assent.launcher.Engine;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierPart;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Repository;
 import io.assent.system.Maven;
 import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
@@ -28,8 +25,6 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -50,8 +45,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * Tests the application that results from following the {@link SeataPage}, on MariaDB. It targets Java 17, and is built
- * and run with JDK 21 from conda-forge. Only the ports, the connection timeouts and the logging differ from the page.
+ * Tests the application that results from following the {@link SeataPage}, on MariaDB. It targets Java 17, as many
+ * such applications do. Only the ports, the connection timeouts and the logging differ from the page.
  */
 @FullTierTest
 @Tag(FullTierPart.PAGES)
@@ -69,7 +64,6 @@ class SeataMigrationIT {
     @AutoClose
     private static BankDatabase database;
 
-    private static Path jdk;
     private static Path project;
     private static JdbcTemplate jdbc;
     private static List<Server> stocks;
@@ -81,7 +75,6 @@ class SeataMigrationIT {
     @BeforeAll
     static void migrateBuildAndStart() throws IOException {
         servers = new ServerGroup(directory);
-        jdk = installJdk21();
         database = TestDatabases.start(Engine.MARIADB, directory);
         Server coordinator = servers.startCoordinator(Jvm.jar(TestJars.COORDINATOR));
         urls = Map.of(
@@ -117,13 +110,12 @@ class SeataMigrationIT {
     }
 
     @Test
-    void servicesTargetJava17AndRunOnJava21WithDruid() throws IOException {
+    void servicesTargetJava17AndRunWithDruid() throws IOException {
         byte[] compiled = Files.readAllBytes(project.resolve("orders/target/classes/orders/OrderService.class"));
 
         assertThat(ByteBuffer.wrap(compiled).getInt(4)).isEqualTo(JAVA_17_CLASS_VERSION);
         assertThat(List.of(orders, stocks.getFirst()))
-                .allSatisfy(
-                        service -> assertThat(service.log()).content().contains("using Java 21", "DruidDataSource"));
+                .allSatisfy(service -> assertThat(service.log()).content().contains("DruidDataSource"));
     }
 
     /** The load balancer alternates, so it sends the second call of each order to the instance without the branch. */
@@ -188,41 +180,18 @@ class SeataMigrationIT {
         return PlainHttp.post(service.url() + path, "", headers).statusCode();
     }
 
-    /** Installs the JDK below {@code target} unless an earlier run has done so, and returns its home. */
-    private static Path installJdk21() throws IOException {
-        Path prefix = Repository.path("target/jdk-21");
-        if (!Files.exists(prefix.resolve("installed"))) {
-            assumeTrue(Command.isInstalled("micromamba"), "skipped: needs micromamba");
-            Directories.delete(prefix);
-            Command.of("micromamba", "create", "-y", "-p", prefix.toString(), "-c", "conda-forge", "openjdk=21")
-                    .timeout(Duration.ofMinutes(20))
-                    .output();
-            Files.createFile(prefix.resolve("installed"));
-        }
-        return prefix.resolve("lib/jvm");
-    }
-
     /** Building the Seata form first shows that it compiles, and downloads the libraries for the offline build. */
     private static void migrateAndBuild() throws IOException {
-        // Unlike the system's JDK, that of conda-forge does not know the certificate of a company's mirror.
-        Path trusted = Path.of(System.getProperty("java.home"), "lib/security/cacerts");
-        runOnJdk21(Maven.command(
-                        "-Dmaven.repo.local=" + Maven.localRepository(),
-                        "-Djavax.net.ssl.trustStore=" + trusted,
-                        "compile")
-                .in(SeataPage.copyExample(directory.resolve("before"))));
+        Maven.command("-Dmaven.repo.local=" + Maven.localRepository(), "compile")
+                .in(SeataPage.copyExample(directory.resolve("before")))
+                .output();
         project = SeataPage.copyExample(directory.resolve("shop"));
         SeataPage.migrate(project);
         for (String service : List.of("stock", "orders")) {
             Path properties = project.resolve(service + "/src/main/resources/application.properties");
             Files.writeString(properties, withPorts(Files.readString(properties)));
         }
-        runOnJdk21(ExternalBuild.in(directory).packaging(project));
-    }
-
-    private static void runOnJdk21(Command maven) {
-        maven.environment(variables -> variables.put("JAVA_HOME", jdk.toString()))
-                .output();
+        ExternalBuild.in(directory).packaging(project).output();
     }
 
     private static String withPorts(String text) {
@@ -232,11 +201,10 @@ class SeataMigrationIT {
 
     private static Server start(String service, String port) {
         List<String> program = Jvm.jar(project.resolve(Path.of(service, "target", service + ".jar")));
-        List<String> command = new ArrayList<>(Jvm.springBoot(
+        List<String> command = Jvm.springBoot(
                 Timeouts.withLongServiceTimeouts(program),
                 List.of("--logging.level.stock.ItemMapper=debug"),
-                urls.get(port)));
-        command.set(0, jdk.resolve("bin/java").toString());
+                urls.get(port));
         return servers.start(new Server(service + "-" + port, urls.get(port), command, directory));
     }
 }
