@@ -111,8 +111,9 @@
         <!-- Tools of the build. -->
         <error-prone.version>2.54.0</error-prone.version>
         <nullaway.version>0.14.4</nullaway.version>
-        <!-- Off: InvalidParam (guesses typing errors in Javadoc from similar words, mostly wrongly). -->
-        <error-prone.checks>-XepExcludedPaths:.*/target/generated-.* -Xep:InvalidParam:OFF</error-prone.checks>
+        <!-- Off: InvalidParam (guesses typing errors in Javadoc from similar words, mostly wrongly),
+             InlineFormatString (a long template is easier to read as a named constant). -->
+        <error-prone.checks>-XepExcludedPaths:.*/target/generated-.* -Xep:InvalidParam:OFF -Xep:InlineFormatString:OFF</error-prone.checks>
         <checkstyle.version>14.6.0</checkstyle.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
         <flatten-maven-plugin.version>1.10.2</flatten-maven-plugin.version>

@@ -75,7 +75,7 @@ public final class EmbeddedNode implements Supplier<URI>, AutoCloseable {
             before.forEach(EmbeddedNode::restoreProperty);
         }
         url = URI.create("http://127.0.0.1:" + context.getEnvironment().getRequiredProperty("local.server.port"));
-        CompletableFuture<Void> unused = failure.thenRunAsync(context::close, Thread.ofVirtual()::start);
+        CompletableFuture<Void> _ = failure.thenRunAsync(context::close, Thread.ofVirtual()::start);
     }
 
     private SpringApplication application(Path directory) {

@@ -298,7 +298,7 @@ final class FakeGroup implements Group {
 
     @Override
     public void acknowledge(TransactionId id, String participant) {
-        var unused = recordRequest("acknowledge", id, participant, null);
+        var _ = recordRequest("acknowledge", id, participant, null);
     }
 
     @Override
@@ -311,7 +311,7 @@ final class FakeGroup implements Group {
 
     @Override
     public void release(TransactionId id) {
-        var unused = recordRequest("release", id, null, null);
+        var _ = recordRequest("release", id, null, null);
     }
 
     @Override

@@ -50,7 +50,7 @@ class StuckGroupIT {
     private static void blockEventLoop(Group group, CompletableFuture<Void> released) {
         AtomicBoolean blocked = new AtomicBoolean();
         await().atMost(TIMEOUT).until(() -> {
-            var unused = group.barrier().thenRun(() -> {
+            var _ = group.barrier().thenRun(() -> {
                 if (Thread.currentThread().getName().startsWith("assent-group-")) {
                     blocked.set(true);
                     released.join();

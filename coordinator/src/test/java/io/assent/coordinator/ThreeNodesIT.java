@@ -157,7 +157,7 @@ class ThreeNodesIT {
         Queue<String> received = new ConcurrentLinkedQueue<>();
         HttpClient client = HttpClient.newHttpClient();
         try {
-            var unused = client.sendAsync(
+            var _ = client.sendAsync(
                     request, HttpResponse.BodyHandlers.fromLineSubscriber(new LineCollector(received)));
             await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(300))

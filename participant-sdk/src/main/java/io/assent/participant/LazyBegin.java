@@ -31,7 +31,7 @@ final class LazyBegin {
     /** Returns the instance for a transaction that another service has begun. The time left is counted from now. */
     static LazyBegin alreadyBegun(Duration timeLeft, TransactionId id) {
         LazyBegin begin = new LazyBegin(timeLeft, () -> id);
-        TransactionId unused = begin.id(); // Fixes the deadline.
+        TransactionId _ = begin.id(); // Fixes the deadline.
         return begin;
     }
 

@@ -49,7 +49,7 @@ record BackupManifest(@Nullable String startedAt, List<Entry> groups) {
                 .flatMap(file -> file.slots().stream().map(slots -> new SlotTable.Range(slots, file.group())))
                 .toList();
         try {
-            var unused = new SlotTable(ranges);
+            var _ = new SlotTable(ranges);
         } catch (IllegalArgumentException e) {
             throw new CommandException(
                     ExitCode.INVALID_BACKUP,

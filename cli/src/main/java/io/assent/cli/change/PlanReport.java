@@ -44,7 +44,7 @@ record PlanReport(
         steps.forEach(step -> table.row(step.description(), Text.bytes(step.bytes())));
         List<String> lines = new ArrayList<>(table.lines());
         lines.addAll(List.of("", "Dry run: nothing was changed."));
-        return lines;
+        return List.copyOf(lines);
     }
 
     List<String> warnings() {

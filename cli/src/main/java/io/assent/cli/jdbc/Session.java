@@ -182,7 +182,7 @@ public final class Session implements AutoCloseable {
     public void close() {
         try {
             connection.close();
-        } catch (SQLException ignored) {
+        } catch (SQLException _) {
             // No transaction is open, so a broken connection loses nothing.
         }
     }

@@ -67,7 +67,7 @@ record BranchReport(List<String> participants, List<Row> branches, List<String> 
                 lines.addAll(paragraph);
             }
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     private List<String> evidence() {

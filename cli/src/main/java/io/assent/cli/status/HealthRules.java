@@ -96,6 +96,6 @@ record HealthRules(long maxLag, Duration maxSkew) {
         if (node.roomBytes() != null && node.roomBytes() <= 0) {
             problems.add("is short of disk space. Enlarge its volume.");
         }
-        return problems;
+        return List.copyOf(problems);
     }
 }

@@ -29,7 +29,7 @@ record StuckWork(ApiClient client) {
         if (cluster.version() == null || cluster.version() >= SAGA_CLUSTER_VERSION) {
             findings.addAll(check("Sagas", this::sagas));
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     private static List<String> check(String subject, Supplier<List<String>> search) {

@@ -90,7 +90,7 @@ final class CapacityMonitor implements DisposableBean {
                 LOG.error("A check of the heap or the disk space failed and will be retried", e);
             }
         };
-        var unused = scheduler.scheduleWithFixedDelay(guarded, 0, intervalMillis, TimeUnit.MILLISECONDS);
+        var _ = scheduler.scheduleWithFixedDelay(guarded, 0, intervalMillis, TimeUnit.MILLISECONDS);
     }
 
     private void checkHeap() {

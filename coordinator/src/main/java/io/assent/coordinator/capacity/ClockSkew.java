@@ -53,7 +53,7 @@ final class ClockSkew implements DisposableBean {
 
     @EventListener(ApplicationStartedEvent.class)
     void start() {
-        var unused = scheduler.scheduleWithFixedDelay(this::measure, 0, 30, TimeUnit.SECONDS);
+        var _ = scheduler.scheduleWithFixedDelay(this::measure, 0, 30, TimeUnit.SECONDS);
     }
 
     @Override

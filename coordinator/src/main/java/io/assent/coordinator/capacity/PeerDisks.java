@@ -43,7 +43,7 @@ final class PeerDisks {
                 .distinct()
                 .toList();
         for (ClusterLayout.Node peer : peers) {
-            var unused = client.hasLowDisk(String.valueOf(peer.url()))
+            var _ = client.hasLowDisk(String.valueOf(peer.url()))
                     .thenAccept(response -> response.ifPresent(low -> record(peer.id(), low)));
         }
     }

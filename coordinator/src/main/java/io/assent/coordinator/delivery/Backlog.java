@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe. Guarded by the lock of its endpoint queue.
  */
+@SuppressWarnings("ReferenceEquality")
 final class Backlog {
 
     private final int capacity;
@@ -32,7 +33,7 @@ final class Backlog {
     private final Map<BranchKey, PendingMessage> latestByBranch = new HashMap<>();
     private final LinkedHashSet<PendingMessage> ready = new LinkedHashSet<>();
     private final TreeSet<PendingMessage> delayed = new TreeSet<>(
-            Comparator.comparingLong((PendingMessage p) -> p.resendAt).thenComparing(p -> p.sequence));
+            Comparator.comparingLong((PendingMessage p) -> p.resendAt).thenComparingLong(p -> p.sequence));
     private int prepareCount;
     private long nextSequence;
 

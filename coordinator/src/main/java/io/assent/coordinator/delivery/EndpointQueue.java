@@ -206,9 +206,9 @@ final class EndpointQueue {
     }
 
     private void send(Exchange exchange) {
-        Future<?> unused = sendRequest(exchange)
+        Future<?> _ = sendRequest(exchange)
                 .thenAccept(result -> handleResult(exchange, result))
-                .whenComplete((ignored, error) -> {
+                .whenComplete((_, error) -> {
                     if (error != null) {
                         log.error("Failed to process a response: endpoint={}", exchange.route.url(), error);
                     }

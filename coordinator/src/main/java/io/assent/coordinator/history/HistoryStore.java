@@ -176,9 +176,8 @@ final class HistoryStore implements AutoCloseable {
         LongSummaryStatistics began =
                 batch.stream().mapToLong(FinishedTransaction::beganAt).summaryStatistics();
         update(client -> {
-            int unused = client.sql(
-                            "INSERT INTO batch (written_at, born_first, born_last, id_first, id_last, size, content)"
-                                    + " VALUES (?, ?, ?, ?, ?, ?, ?)")
+            int _ = client.sql("INSERT INTO batch (written_at, born_first, born_last, id_first, id_last, size, content)"
+                            + " VALUES (?, ?, ?, ?, ?, ?, ?)")
                     .params(now, began.getMin(), began.getMax(), ids.getFirst(), ids.getLast(), content.length, content)
                     .update();
         });

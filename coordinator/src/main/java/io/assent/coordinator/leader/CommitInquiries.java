@@ -60,7 +60,7 @@ final class CommitInquiries {
 
     private void sendIfFree(Delivery.Address to, List<Message> batch) {
         if (!restsUntil.containsKey(to.endpoint()) && busySince.putIfAbsent(to.endpoint(), context.now()) == null) {
-            var unused = context.delivery()
+            var _ = context.delivery()
                     .inquire(to, batch)
                     .thenAccept(replies -> context.mailbox()
                             .post(new Notification.Callback(table, () -> record(to.endpoint(), batch, replies))));

@@ -129,7 +129,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
      * that are not in the log abort. Does nothing unless this node leads the group and reaches another replica.
      */
     public void abdicate() {
-        var unused = log.handOver(replica -> !replica.equals(log.replica()));
+        var _ = log.handOver(replica -> !replica.equals(log.replica()));
     }
 
     private void run() {
@@ -255,7 +255,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public void acknowledge(TransactionId id, String participant) {
-        var unused = offer(new Request.Acknowledge(id, participant, new CompletableFuture<>()));
+        var _ = offer(new Request.Acknowledge(id, participant, new CompletableFuture<>()));
     }
 
     @Override
@@ -273,7 +273,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public void release(TransactionId id) {
-        var unused = offer(new Request.Release(id, new CompletableFuture<>()));
+        var _ = offer(new Request.Release(id, new CompletableFuture<>()));
     }
 
     @Override
@@ -283,7 +283,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public void settle(TransactionId id) {
-        var unused = offer(new Request.Settle(id, new CompletableFuture<>()));
+        var _ = offer(new Request.Settle(id, new CompletableFuture<>()));
     }
 
     @Override

@@ -309,7 +309,7 @@ final class Handover {
             unlogged.clear();
         }
         enter(Stage.TRANSFERRING);
-        var unused = context.log()
+        var _ = context.log()
                 .handOver(eligible)
                 .thenRun(() -> context.mailbox().post(new Notification.Callback(table, this::finishTransfer)));
     }

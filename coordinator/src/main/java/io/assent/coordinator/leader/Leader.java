@@ -429,7 +429,7 @@ final class Leader {
         }
         if (!request.reportedBranches().isEmpty()) {
             // The callback runs on the event loop, which completes the response. It is skipped if the caller cancels.
-            var unused = request.response().thenAccept(response -> {
+            var _ = request.response().thenAccept(response -> {
                 if (response instanceof LeaderResponse.Shown shown
                         && shown.transaction().outcome() == Outcome.ABORTED) {
                     outbox.abortUnenlisted(request.reportedBranches(), shown.transaction());

@@ -87,7 +87,7 @@ final class PauseDriver implements PauseQueue.Host {
             return;
         }
         CompletableFuture<LeaderResponse> barrier = new CompletableFuture<>();
-        var unused = barrier.thenAccept(result -> {
+        var _ = barrier.thenAccept(result -> {
             boolean sameTerm = result instanceof LeaderResponse.Barrier applied && applied.term() == table.term();
             request.response().complete(sameTerm ? new LeaderResponse.Paused(ticket.getAsLong(), 0) : broken);
         });

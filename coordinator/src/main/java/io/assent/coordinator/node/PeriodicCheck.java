@@ -24,7 +24,7 @@ public final class PeriodicCheck {
 
     /** Runs the check now, and again after each interval. */
     public void start(Duration interval, Runnable check) {
-        var unused = scheduler.scheduleWithFixedDelay(() -> run(check), 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = scheduler.scheduleWithFixedDelay(() -> run(check), 0, interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static void run(Runnable check) {

@@ -92,7 +92,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
     }
 
     private <T> void onEventLoop(CompletableFuture<T> future, Consumer<@Nullable T> response) {
-        var unused = future.whenComplete(
+        var _ = future.whenComplete(
                 (result, error) -> leader.execute(() -> response.accept(error == null ? result : null)));
     }
 

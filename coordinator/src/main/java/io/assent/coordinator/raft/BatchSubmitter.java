@@ -153,7 +153,7 @@ final class BatchSubmitter implements AutoCloseable {
     }
 
     private void submit(PendingBatch batch) {
-        var unused = RatisCall.failureOf(() -> engine.submit(batch.number(), encode(batch)))
+        var _ = RatisCall.failureOf(() -> engine.submit(batch.number(), encode(batch)))
                 .thenAccept(failure -> failure.ifPresent(cause -> {
                     LOG.debug("A batch was not applied locally: log={} batch={}", name, batch.number(), cause);
                     abandon(batch);

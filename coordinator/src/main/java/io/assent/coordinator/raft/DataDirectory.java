@@ -247,7 +247,7 @@ final class DataDirectory implements AutoCloseable {
     /** Returns the numbers of the groups that have data in this directory. */
     private Set<Integer> presentGroups() throws IOException {
         if (!Files.isDirectory(groupsDirectory())) {
-            return Set.of();
+            return new TreeSet<>();
         }
         try (Stream<Path> directories = Files.list(groupsDirectory())) {
             return directories

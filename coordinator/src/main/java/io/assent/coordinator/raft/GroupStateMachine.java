@@ -379,7 +379,7 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
 
     @Override
     public void purgeLog(long index) throws IOException {
-        var unused = division().getRaftLog().purge(index);
+        var _ = division().getRaftLog().purge(index);
     }
 
     private RaftServer.Division division() throws IOException {

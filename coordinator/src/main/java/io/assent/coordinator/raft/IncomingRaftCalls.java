@@ -154,16 +154,17 @@ final class IncomingRaftCalls implements ServerInterceptor {
                 return;
             }
             log.progress().leaderHasCommitted(message.commitIndex());
-            if (request instanceof AppendEntriesRequestProto append) {
-                replicated = log;
-                crashDetector.onAppend(log.group().number());
-                deliver(withoutUnverifiedCommit(append));
-            } else if (request instanceof InstallSnapshotRequestProto) {
-                installChunk(request, log);
-            } else if (request instanceof RequestVoteRequestProto poll && LeaderCrashDetector.isPoll(poll)) {
-                respond(crashDetector.answerPoll(poll, Objects.requireNonNull(log.division())));
-            } else {
-                super.onMessage(request);
+            switch (request) {
+                case AppendEntriesRequestProto append -> {
+                    replicated = log;
+                    crashDetector.onAppend(log.group().number());
+                    deliver(withoutUnverifiedCommit(append));
+                }
+                case InstallSnapshotRequestProto _ -> installChunk(request, log);
+                case RequestVoteRequestProto poll
+                when LeaderCrashDetector.isPoll(poll) ->
+                    respond(crashDetector.answerPoll(poll, Objects.requireNonNull(log.division())));
+                default -> super.onMessage(request);
             }
         }
 

@@ -239,7 +239,7 @@ final class Membership {
                 .toList();
         if (isStable(log, division, configuration) && adds == (others.size() == members.size())) {
             List<RaftPeer> added = adds ? topology.get().listedReplicas(node.id()::equals) : List.of();
-            var unused = changeMembers(
+            var _ = changeMembers(
                     division.getRaftServer(),
                     log,
                     members,

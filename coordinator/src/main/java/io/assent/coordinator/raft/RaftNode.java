@@ -290,7 +290,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
 
     private void schedule(Runnable task, Duration interval) {
         long nanos = interval.toNanos();
-        var unused = scheduler.scheduleWithFixedDelay(
+        var _ = scheduler.scheduleWithFixedDelay(
                 () -> {
                     try {
                         task.run();

@@ -19,7 +19,7 @@ interface RatisCall {
         CompletableFuture<Optional<Throwable>> result = new CompletableFuture<>();
         try {
             executor.execute(() -> {
-                var unused = failureOf(call).thenAccept(result::complete);
+                var _ = failureOf(call).thenAccept(result::complete);
             });
         } catch (RejectedExecutionException e) {
             result.complete(Optional.of(new IOException("The log has not accepted earlier requests yet", e)));

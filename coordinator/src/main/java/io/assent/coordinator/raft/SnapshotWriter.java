@@ -91,7 +91,7 @@ final class SnapshotWriter implements AutoCloseable {
     }
 
     private void repeat(Runnable task, long millis) {
-        var unused = thread.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
+        var _ = thread.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     GroupStore store() {
@@ -104,7 +104,7 @@ final class SnapshotWriter implements AutoCloseable {
         store = loader.load();
         health.recordSuccess();
         retired.add(old);
-        var unused = thread.schedule(
+        var _ = thread.schedule(
                 () -> {
                     old.close();
                     retired.remove(old);
@@ -227,7 +227,7 @@ final class SnapshotWriter implements AutoCloseable {
             reclaiming = store.reclaim();
         }
         if (reclaiming) {
-            var unused = thread.schedule(this::reclaim, RECLAIM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(this::reclaim, RECLAIM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

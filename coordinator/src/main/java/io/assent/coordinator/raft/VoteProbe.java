@@ -41,7 +41,7 @@ record VoteProbe(PeerCredentials credentials, GroupLog log, RaftServer.Division 
             return failure(Cause.UNRESOLVED, "The host of " + address + " cannot be resolved");
         }
         try (PeerConnection connection = PeerConnection.to(address, credentials)) {
-            var unused = RaftServerProtocolServiceGrpc.newBlockingStub(connection.channel())
+            var _ = RaftServerProtocolServiceGrpc.newBlockingStub(connection.channel())
                     .withInterceptors(new OutgoingRaftCalls(
                             credentials, Map.of(log.group().number(), log)))
                     .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)

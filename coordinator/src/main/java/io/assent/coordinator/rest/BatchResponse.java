@@ -111,7 +111,7 @@ final class BatchResponse {
         pendingCalls.add(new PendingCall(
                 result, System.nanoTime() + call.timeLeft().get().toNanos()));
         // The group's event loop completes the future, and must not spend time building the response.
-        var unused = result.whenComplete((value, cancelled) -> steps.add(() -> run(
+        var _ = result.whenComplete((value, cancelled) -> steps.add(() -> run(
                 part,
                 () -> call.responder()
                         .respond(Optional.ofNullable(value), group)
@@ -169,7 +169,7 @@ final class BatchResponse {
                 // The client has disconnected. Its requests continue, and timeouts release their capacity at the
                 // leader.
                 for (PendingCall one : pendingCalls) {
-                    var unused = one.result().orTimeout(one.deadline() - System.nanoTime(), TimeUnit.NANOSECONDS);
+                    var _ = one.result().orTimeout(one.deadline() - System.nanoTime(), TimeUnit.NANOSECONDS);
                 }
             }
         }

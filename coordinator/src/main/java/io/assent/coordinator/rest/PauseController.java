@@ -63,7 +63,7 @@ final class PauseController {
         } catch (RuntimeException e) {
             // Commits need not wait for the limit, and the reader need not wait for a group without a leader.
             IntStream.range(0, groups).forEach(group -> {
-                var unused = start(() -> end(new Part(group, groups, key, null, 0), incoming));
+                var _ = start(() -> end(new Part(group, groups, key, null, 0), incoming));
             });
             throw e;
         }

@@ -181,7 +181,7 @@ final class SagaLog {
     /** Waits for as long as the term lasts, because a record that is given up could still apply unnoticed. */
     private void await(CompletableFuture<LeaderResponse> response) {
         while (!response.isDone() && isCurrent()) {
-            var unused = LeaderResponse.await(response.copy(), CHECK_INTERVAL);
+            var _ = LeaderResponse.await(response.copy(), CHECK_INTERVAL);
         }
         switch (response.getNow(LeaderResponse.Plain.LEADER_CHANGED)) {
             case LeaderResponse.Barrier applied when applied.term() == term -> {}

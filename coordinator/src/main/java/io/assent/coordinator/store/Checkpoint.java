@@ -53,7 +53,7 @@ public record Checkpoint(Path directory, long term, long index, List<StoredFile>
      */
     public static Checkpoint read(Path directory) throws IOException {
         Path manifest = directory.resolve(MANIFEST);
-        long unused = StoredFile.sizeOf(manifest);
+        long _ = StoredFile.sizeOf(manifest);
         List<String> lines = Files.readAllLines(manifest, StandardCharsets.ISO_8859_1);
         if (lines.size() < 3 || !lines.getLast().equals(checksumOf(lines.subList(0, lines.size() - 1)))) {
             throw new IOException("the file " + MANIFEST + " does not match its checksum");

@@ -87,7 +87,7 @@ class HeldBranchesTest {
         TransactionId id = fixture.begin();
         fixture.electNewLeader(2);
 
-        var unused = fixture.abort(id, BRANCH);
+        var _ = fixture.abort(id, BRANCH);
         fixture.runUntilIdle();
 
         assertAbortWasSentToBoth();
@@ -97,7 +97,7 @@ class HeldBranchesTest {
     @ValueSource(strings = {HOLDER, RESOLVER})
     void startsAgainAtTheHolderAfterAQueueWasFull(String full) {
         fixture.delivery.remainingCapacity.put(full, 0);
-        var unused = fixture.commit(fixture.begin(), BRANCH);
+        var _ = fixture.commit(fixture.begin(), BRANCH);
         if (full.equals(RESOLVER)) {
             replyPrepared(takeOnly(Message.Prepare.class, HOLDER));
         }

@@ -59,7 +59,7 @@ class InlineCommitsTest {
     }
 
     private void acknowledgeOwn() {
-        var unused = fixture.submit(new Request.Acknowledge(id, "own", new CompletableFuture<>()));
+        var _ = fixture.submit(new Request.Acknowledge(id, "own", new CompletableFuture<>()));
     }
 
     private Transaction.State state() {

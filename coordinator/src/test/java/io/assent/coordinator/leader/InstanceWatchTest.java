@@ -44,7 +44,7 @@ class InstanceWatchTest {
     }
 
     private void commit(TransactionId id, CommitMember... branches) {
-        var unused = fixture.commit(id, branches);
+        var _ = fixture.commit(id, branches);
         fixture.runUntilIdle();
     }
 

@@ -60,7 +60,7 @@ class LeaderAbortTest {
     @Test
     void aRepeatedAbortRequestSendsAbortToNewlyListedBranches() {
         TransactionId id = fixture.begin();
-        var unused = fixture.abort(id);
+        var _ = fixture.abort(id);
 
         assertThat(transactionOf(fixture.abort(id, member("a"))).outcome()).isEqualTo(Outcome.ABORTED);
 
@@ -70,7 +70,7 @@ class LeaderAbortTest {
     @Test
     void doesNotResendAbortToABranchThatHasAcknowledged() {
         TransactionId id = fixture.begin();
-        var unused = fixture.abort(id, member("a"), member("b"));
+        var _ = fixture.abort(id, member("a"), member("b"));
         fixture.takeSentMessages().forEach(fixture::acknowledge);
 
         var again = fixture.abort(id, member("a"), member("c"));
@@ -112,7 +112,7 @@ class LeaderAbortTest {
         assertThat(takeMessageSummaries()).containsExactly("Abort late");
 
         TransactionId other = fixture.begin();
-        var unused = fixture.enlist(other, Member.of("a", LeaderFixture.ENDPOINT));
+        var _ = fixture.enlist(other, Member.of("a", LeaderFixture.ENDPOINT));
         assertThat(transactionOf(fixture.commit(other, member("b"))).reason())
                 .extracting(AbortReason::code)
                 .isEqualTo(AbortReason.Code.BRANCH_MISMATCH);
@@ -136,7 +136,7 @@ class LeaderAbortTest {
     @Test
     void paxosCommitAlsoSendsAbortToABranchFirstListedAfterPrepare_Q8() {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
-        var unused = fixture.commit(id, member("a"));
+        var _ = fixture.commit(id, member("a"));
         assertThat(takeMessageSummaries()).containsExactly("Prepare a");
 
         CompletableFuture<LeaderResponse> abort = fixture.abort(id, member("a"), member("b"));

@@ -39,7 +39,7 @@ class LeaderPauseTest {
 
     @BeforeEach
     void commitOnce() {
-        var unused = commit(fixture.begin(), "a", "b");
+        var _ = commit(fixture.begin(), "a", "b");
         fixture.applyAll();
         fixture.takeSentMessages().forEach(fixture::acknowledge);
         fixture.advanceTime(LIMIT);
@@ -59,7 +59,7 @@ class LeaderPauseTest {
 
     private TransactionId decide(String... participants) {
         TransactionId id = fixture.begin();
-        var unused = commit(id, participants);
+        var _ = commit(id, participants);
         fixture.applyAll();
         return id;
     }
@@ -101,7 +101,7 @@ class LeaderPauseTest {
         CompletableFuture<LeaderResponse> repeated = commit(id, "a", "c");
         assertThat(stateOf(id)).isEqualTo(Transaction.State.ACTIVE);
 
-        var unused = end(1);
+        var _ = end(1);
         fixture.applyAll();
         fixture.takeSentMessages().forEach(fixture::acknowledge);
 
@@ -119,7 +119,7 @@ class LeaderPauseTest {
         assertConfirmed(pause(1));
         decide("a", "c");
         fixture.advanceTime(held);
-        var unused = end(1);
+        var _ = end(1);
         fixture.applyAll();
         fixture.runFor(held);
 
@@ -136,7 +136,7 @@ class LeaderPauseTest {
         decide("a", "c");
         fixture.advanceTime(held);
 
-        var unused = end(1);
+        var _ = end(1);
         fixture.applyAll();
         fixture.takeSentMessages().forEach(fixture::acknowledge);
 
@@ -149,7 +149,7 @@ class LeaderPauseTest {
         Duration quarter = LIMIT.dividedBy(4);
         assertConfirmed(pause(1));
         fixture.advanceTime(quarter);
-        var unused = end(1);
+        var _ = end(1);
         Group.Pause late = new Group.Pause(2, PauseScope.ALL, LIMIT, MAX_WAIT, quarter.multipliedBy(2));
         CompletableFuture<LeaderResponse> pause = fixture.submit(new Request.Pause(late, new CompletableFuture<>()));
 
@@ -172,7 +172,7 @@ class LeaderPauseTest {
         TransactionId aborted = fixture.begin();
         CompletableFuture<LeaderResponse> held = commit(aborted, "a", "b");
 
-        var unused = fixture.abort(aborted);
+        var _ = fixture.abort(aborted);
 
         assertThat(LeaderFixture.transactionOf(held).outcome()).isEqualTo(Outcome.ABORTED);
         assertThat(stateOf(decide("a"))).isEqualTo(Transaction.State.COMMITTING);
@@ -182,7 +182,7 @@ class LeaderPauseTest {
     @Test
     @Tag("C2")
     void confirmsWhenTheNamedMembersOfEarlierCommitsHaveAcknowledged() {
-        var unused = fixture.commit(fixture.begin(), member("a"), member("c"));
+        var _ = fixture.commit(fixture.begin(), member("a"), member("c"));
         CompletableFuture<LeaderResponse> pause = pause(1);
         fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
         fixture.applyAll();
@@ -198,7 +198,7 @@ class LeaderPauseTest {
     @Test
     @Tag("C2")
     void sendsAWithheldInlineCommitAtOnce() {
-        var unused = fixture.submit(new Request.Commit(
+        var _ = fixture.submit(new Request.Commit(
                 fixture.begin(),
                 List.of(LeaderFixture.prepared("a")),
                 Group.Await.COMPLETION,
@@ -228,7 +228,7 @@ class LeaderPauseTest {
     }
 
     private void electLeaderAfterATermWithAcceptors() {
-        var unused = fixture.requestBegin(
+        var _ = fixture.requestBegin(
                 new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, null, null));
         fixture.runUntilIdle();
         fixture.electNewLeader(2);
@@ -333,7 +333,7 @@ class LeaderPauseTest {
         assertConfirmed(pause(1));
         CompletableFuture<LeaderResponse> second = pause(2);
         fixture.advanceTime(Duration.ofMillis(300));
-        var unused = end(1);
+        var _ = end(1);
 
         fixture.advanceTime(Duration.ofMillis(299));
         assertThat(second).isNotDone();
@@ -425,7 +425,7 @@ class LeaderPauseTest {
         for (CompletableFuture<LeaderResponse> response : List.of(first, second)) {
             assertThat(response)
                     .isCompletedWithValueMatching(
-                            value -> value instanceof LeaderResponse.NotPaused(PauseRefusal.Unfinished unused));
+                            value -> value instanceof LeaderResponse.NotPaused(PauseRefusal.Unfinished _));
         }
     }
 

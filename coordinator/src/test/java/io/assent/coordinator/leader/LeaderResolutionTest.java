@@ -34,7 +34,7 @@ class LeaderResolutionTest {
         TransactionId id = transactionOf(
                         fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, named, null, null)))
                 .id();
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.applyAll();
         Message commit = fixture.takeSentMessages().getFirst();
         fixture.reply(commit, new Reply.Heuristic(id, "a", HeuristicKind.ROLLBACK));
@@ -78,7 +78,7 @@ class LeaderResolutionTest {
     @Test
     void archivesATransactionAgainAfterItsHeuristicOutcomeIsResolved() {
         TransactionId id = withHeuristic();
-        var unused = fixture.resolve(id, "a", Outcome.COMMITTED);
+        var _ = fixture.resolve(id, "a", Outcome.COMMITTED);
         fixture.applyAll();
 
         assertThat(fixture.archived)
@@ -117,7 +117,7 @@ class LeaderResolutionTest {
     @Test
     void anAbortedTransactionKeepsItsAbortReasonAfterResolution() {
         TransactionId id = fixture.begin();
-        var unused = fixture.abort(id, member("a"));
+        var _ = fixture.abort(id, member("a"));
         Message abort = fixture.takeSentMessages().getFirst();
         fixture.reply(abort, new Reply.Heuristic(id, "a", HeuristicKind.COMMIT));
         fixture.applyAll();
@@ -153,7 +153,7 @@ class LeaderResolutionTest {
     @Test
     void aNewLeaderDoesNotResendCommitToAResolvedBranch() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"), prepared("b"));
+        var _ = fixture.commit(id, prepared("a"), prepared("b"));
         fixture.applyAll();
         CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.COMMITTED);
         fixture.applyAll();
@@ -167,7 +167,7 @@ class LeaderResolutionTest {
     @Test
     void resolvingABranchAsAbortedAfterACommitRecordsAHeuristicRollback() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.applyAll();
 
         CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.ABORTED);
@@ -183,7 +183,7 @@ class LeaderResolutionTest {
     void rejectsResolvingAnUndecidedTransactionOrContradictingAFinishedTransaction() {
         TransactionId id = fixture.begin();
         assertRefused(fixture.resolve(id, "a", Outcome.COMMITTED));
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.applyAll();
         fixture.acknowledge(fixture.takeSentMessages().getFirst());
         fixture.applyAll();
@@ -217,7 +217,7 @@ class LeaderResolutionTest {
     void theAuditLogRecordsOperatorOutcomeAndReasonOnOneLine(CapturedOutput output) {
         TransactionId id = withHeuristic();
 
-        var unused = fixture.resolve(id, "a", Outcome.COMMITTED);
+        var _ = fixture.resolve(id, "a", Outcome.COMMITTED);
 
         assertThat(output.getOut())
                 .containsPattern("assent\\.audit .*An operator resolves a branch: transaction=" + id

@@ -82,7 +82,7 @@ class LeaderShortageTest {
     @Test
     void aFinishedTransactionIsRemovedFromTheBacklogOfItsEndpoints() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, LeaderFixture.member("a"), LeaderFixture.member("b"));
+        var _ = fixture.commit(id, LeaderFixture.member("a"), LeaderFixture.member("b"));
         CoordinatorRole role = fixture.leader.table().get(id).role();
         TransactionTable table = new TransactionTable(1, LeaderFixture.LIMITS);
         table.addToBacklog(LeaderFixture.ENDPOINT, id);
@@ -99,7 +99,7 @@ class LeaderShortageTest {
         TransactionId id = transactionOf(
                         fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, description, null, null)))
                 .id();
-        var unused = fixture.abort(id);
+        var _ = fixture.abort(id);
         fixture.applyAll();
         TransactionTable.Entry entry = fixture.leader.table().recent(id);
         assertThat(entry).isNotNull();

@@ -38,7 +38,7 @@ class LeaderTakeOverTest {
 
     private TransactionId enrolled() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, member("a"));
+        var _ = fixture.commit(id, member("a"));
         fixture.advanceTime(BATCH_DELAY);
         fixture.applyAll();
         return id;
@@ -47,7 +47,7 @@ class LeaderTakeOverTest {
     @Test
     void sendsPrepareImmediatelyAndLogsTheTransactionAfterTheBatchDelay() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, member("a"));
+        var _ = fixture.commit(id, member("a"));
         assertThat(fixture.takeSentMessages())
                 .as("PREPARE does not wait for the log")
                 .hasSize(1);
@@ -62,7 +62,7 @@ class LeaderTakeOverTest {
 
     @Test
     void aNewLeaderResendsAnUnacknowledgedCommitImmediately() {
-        var unused = fixture.commit(fixture.begin(), prepared("a"));
+        var _ = fixture.commit(fixture.begin(), prepared("a"));
         fixture.applyAll();
 
         fixture.electNewLeader(2);
@@ -77,7 +77,7 @@ class LeaderTakeOverTest {
     /** Returns a COMMIT that the new leader resends, although the old leader's records have since expired it. */
     private Message expiredCommit() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.applyAll();
         fixture.electNewLeader(2);
         Message commit = fixture.takeSentMessages().getFirst();
@@ -88,7 +88,7 @@ class LeaderTakeOverTest {
 
     @Test
     void theFirstTransactionOfANewLeaderIsNotTreatedAsExpired() {
-        var unused = fixture.abort(fixture.begin());
+        var _ = fixture.abort(fixture.begin());
         fixture.advanceTime(Duration.ofHours(1));
         fixture.applyAll();
         fixture.electNewLeader(2);
@@ -130,7 +130,7 @@ class LeaderTakeOverTest {
     @Test
     void keepsResendingAnUnfinishedCommitWhenTheParticipantRepliesExpired_L7() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.applyAll();
         Message commit = fixture.takeSentMessages().getFirst();
 
@@ -253,7 +253,7 @@ class LeaderTakeOverTest {
     @Test
     void aNewLeaderSendsAFencingInquiryForAnUnfinishedOnePhaseCommit() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(
+        var _ = fixture.commit(
                 id,
                 new CommitMember("a", LeaderFixture.ENDPOINT, null, Member.DEFAULT_PROTOCOLS, true, null, null, null));
         fixture.applyAll();
@@ -295,7 +295,7 @@ class LeaderTakeOverTest {
         List<TransactionId> ids = IntStream.range(0, 300)
                 .mapToObj(i -> {
                     TransactionId id = large.begin();
-                    var unused = large.commit(id, prepared("a"));
+                    var _ = large.commit(id, prepared("a"));
                     return id;
                 })
                 .toList();

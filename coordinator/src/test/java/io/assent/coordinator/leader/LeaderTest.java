@@ -99,7 +99,7 @@ class LeaderTest {
         TransactionId id = fixture.begin();
         fixture.advanceTime(Duration.ofMillis(30));
 
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
 
         assertThat(fixture.phases).containsEntry(Phase.ACTIVE, Duration.ofMillis(30));
     }
@@ -108,7 +108,7 @@ class LeaderTest {
     void commitLatencyRunsFromTheRequestToTheLastAcknowledgement() {
         TransactionId id = fixture.begin();
         fixture.advanceTime(Duration.ofMillis(500));
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.advanceTime(Duration.ofMillis(20));
         fixture.applyNext();
         Message commit = fixture.takeSentMessages().getFirst();
@@ -205,7 +205,7 @@ class LeaderTest {
     @Test
     void anAbortAfterPrepareIsPersistedBeforeItIsSentOrReported() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, member("a"));
+        var _ = fixture.commit(id, member("a"));
         fixture.takeSentMessages();
 
         CompletableFuture<LeaderResponse> abort = fixture.abort(id);
@@ -242,7 +242,7 @@ class LeaderTest {
         small.applyAll();
         small.acknowledge(small.takeSentMessages().getFirst());
         small.applyAll();
-        var unused = small.abort(second);
+        var _ = small.abort(second);
 
         assertThat(transactionOf(committed).outcome()).isEqualTo(Outcome.COMMITTED);
         assertThat(transactionOf(small.requestBegin()).state()).isEqualTo(Transaction.State.ACTIVE);
@@ -320,7 +320,7 @@ class LeaderTest {
 
     @Test
     void aReadBarrierCompletesOnlyWhenALaterLogEntryIsApplied() {
-        var unused = fixture.commit(fixture.begin(), prepared("a"));
+        var _ = fixture.commit(fixture.begin(), prepared("a"));
         CompletableFuture<LeaderResponse> barrier = fixture.barrier();
 
         fixture.applyNext();

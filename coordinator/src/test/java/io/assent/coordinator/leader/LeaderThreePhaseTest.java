@@ -86,7 +86,7 @@ class LeaderThreePhaseTest {
 
     @Test
     void reportsTheStateOfEachBranchDuringPreCommit() {
-        var unused = commit(Group.Await.COMPLETION);
+        var _ = commit(Group.Await.COMPLETION);
         fixture.acknowledge(fixture.takeSentMessages().get(0));
 
         Transaction transaction = fixture.reader().show(id);
@@ -111,7 +111,7 @@ class LeaderThreePhaseTest {
 
     @Test
     void aNewLeaderAlsoWaitsOnlyFiveSecondsForAMissingPreCommit() {
-        var unused = commit(Group.Await.COMPLETION);
+        var _ = commit(Group.Await.COMPLETION);
         fixture.takeSentMessages();
         fixture.electNewLeader(2);
         fixture.runIteration();
@@ -125,7 +125,7 @@ class LeaderThreePhaseTest {
 
     @Test
     void aNewLeaderResendsPreCommitToAllBranches() {
-        var unused = commit(Group.Await.COMPLETION);
+        var _ = commit(Group.Await.COMPLETION);
         fixture.takeSentMessages().forEach(fixture::acknowledge);
         fixture.takeSentMessages();
 

@@ -60,7 +60,7 @@ final class ScriptedDelivery implements Delivery {
 
     @Override
     public void tell(Outbound outbound, Delivery.Listener listener) {
-        int unused = offer(outbound.to().endpoint(), List.of(outbound), listener);
+        int _ = offer(outbound.to().endpoint(), List.of(outbound), listener);
     }
 
     @Override

@@ -50,9 +50,9 @@ class TimelineTest {
         TransactionId id = fixture.begin();
         long begun = fixture.now();
         fixture.advanceTime(Duration.ofSeconds(3));
-        var unused = fixture.enlist(id, Member.of("a", LeaderFixture.ENDPOINT));
+        var _ = fixture.enlist(id, Member.of("a", LeaderFixture.ENDPOINT));
         fixture.applyAll();
-        unused = fixture.commit(id, member("a"), member("b"));
+        var _ = fixture.commit(id, member("a"), member("b"));
         fixture.applyAll();
         fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
         fixture.applyAll();
@@ -83,7 +83,7 @@ class TimelineTest {
         TransactionId id = fixture.begin();
         assertThat(fixture.live.types).containsExactly(Timeline.Type.BEGUN);
         fixture.live.types.clear();
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
         fixture.applyAll();
         fixture.takeSentMessages().forEach(fixture::acknowledge);
         end(before);
@@ -109,7 +109,7 @@ class TimelineTest {
     @Test
     void recordsNoPrepareForAVoteIncludedInTheCommitRequest() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(id, prepared("a"));
 
         assertThat(events(id)).containsExactly("BEGUN", "ENLISTED a", "COMMIT_ASKED", "VOTED a YES");
     }
@@ -118,7 +118,7 @@ class TimelineTest {
     void recordsTheOutcomeOfAOnePhaseCommitAsAVote() {
         TransactionId id = fixture.begin();
         Member sole = Member.of("a", LeaderFixture.ENDPOINT);
-        var unused = fixture.commit(
+        var _ = fixture.commit(
                 id, CommitMember.of(new Member("a", sole.endpoint(), null, sole.protocols(), true, null, null, null)));
         fixture.applyAll();
         fixture.reply(fixture.takeSentMessages().getFirst(), new Reply.OutcomeReported(id, "a", Outcome.COMMITTED));
@@ -137,12 +137,12 @@ class TimelineTest {
     @Test
     void recordsTheAbortReasonAndOmitsBranchesThatNeverEnlisted() {
         TransactionId refused = fixture.begin();
-        var unused = fixture.commit(refused, member("a"));
+        var _ = fixture.commit(refused, member("a"));
         fixture.applyAll();
         fixture.reply(fixture.takeSentMessages().getFirst(), new Reply.Voted(refused, "a", Vote.NO, "no funds"));
         fixture.applyAll();
         TransactionId aborted = fixture.begin();
-        unused = fixture.abort(aborted, member("b"));
+        var _ = fixture.abort(aborted, member("b"));
 
         assertThat(events(refused)).endsWith("VOTED a NO", "ABORTED a VOTE_NO: no funds");
         assertThat(events(aborted)).containsExactly("BEGUN", "ABORTED INITIATOR");
@@ -151,7 +151,7 @@ class TimelineTest {
     @Test
     void collapsesFailedAttemptsIntoOneRetryEventPerBranch() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"), prepared("b"));
+        var _ = fixture.commit(id, prepared("a"), prepared("b"));
         fixture.applyAll();
         List<Message> commits = fixture.takeSentMessages();
         for (int tries = 1; tries <= 200; tries++) {
@@ -172,15 +172,15 @@ class TimelineTest {
     @Test
     void recordsHeuristicOutcomesAndOperatorResolutions() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, prepared("a"), prepared("b"));
+        var _ = fixture.commit(id, prepared("a"), prepared("b"));
         fixture.applyAll();
         Message commit = fixture.takeSentMessages().getFirst();
         fixture.reply(commit, new Reply.Heuristic(id, "a", HeuristicKind.ROLLBACK));
         fixture.applyAll();
-        unused = fixture.resolve(id, "b", Outcome.COMMITTED);
+        var _ = fixture.resolve(id, "b", Outcome.COMMITTED);
         assertThat(events(id)).doesNotContain("RESOLVED b COMMITTED by anna: seen\nin \"db\"");
         end();
-        unused = fixture.resolve(id, "a", Outcome.COMMITTED);
+        var _ = fixture.resolve(id, "a", Outcome.COMMITTED);
         fixture.applyAll();
 
         assertThat(events(id))
@@ -193,7 +193,7 @@ class TimelineTest {
     @Test
     void marksTheTimelineAsIncompleteAfterALeaderChange() {
         TransactionId id = fixture.begin();
-        var unused = fixture.commit(id, member("a"));
+        var _ = fixture.commit(id, member("a"));
         fixture.advanceTime(Duration.ofMillis(20)); // The transaction is logged after the batch delay.
         fixture.applyAll();
 
@@ -209,7 +209,7 @@ class TimelineTest {
         TransactionId id = fixture.begin(Protocol.THREE_PHASE);
         Member threePhaseMember =
                 new Member("a", LeaderFixture.ENDPOINT, null, List.of(Protocol.THREE_PHASE), false, null, null, null);
-        var unused = fixture.commit(id, CommitMember.of(threePhaseMember));
+        var _ = fixture.commit(id, CommitMember.of(threePhaseMember));
         fixture.applyAll();
         fixture.vote(fixture.takeSentMessages().getFirst(), Vote.YES);
         fixture.applyAll();

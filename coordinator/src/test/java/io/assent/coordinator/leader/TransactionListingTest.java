@@ -38,7 +38,7 @@ class TransactionListingTest {
 
         fixture.advanceTime(Duration.ofSeconds(2));
         long requestedAt = fixture.now();
-        var unused = fixture.commit(id, member("a"));
+        var _ = fixture.commit(id, member("a"));
         fixture.applyAll();
         fixture.advanceTime(Duration.ofSeconds(3));
         assertThat(open().waitsFor()).isEqualTo(Waits.VOTES);
@@ -67,7 +67,7 @@ class TransactionListingTest {
         fixture.runIteration();
         fixture.applyAll();
         fixture.acceptors.unresponsive.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
-        var unused = fixture.commit(LeaderFixture.transactionOf(begun).id(), member("a"));
+        var _ = fixture.commit(LeaderFixture.transactionOf(begun).id(), member("a"));
         fixture.vote(fixture.takeSentMessages().getFirst(), Vote.YES);
 
         assertThat(fixture.log.state.open()).isEmpty();
@@ -77,7 +77,7 @@ class TransactionListingTest {
 
     @Test
     void listsATransactionWithAHeuristicOutcomeAsOpen() {
-        var unused = fixture.commit(fixture.begin(), prepared("a"));
+        var _ = fixture.commit(fixture.begin(), prepared("a"));
         fixture.applyAll();
         Message commit = fixture.takeSentMessages().getFirst();
         fixture.reply(commit, new Reply.Heuristic(commit.transaction(), "a", HeuristicKind.ROLLBACK));
@@ -99,7 +99,7 @@ class TransactionListingTest {
 
     @Test
     void aFollowerListsOnlyOpenTransactionsThatAreInTheLog() {
-        var unused = fixture.commit(fixture.begin(), prepared("a"));
+        var _ = fixture.commit(fixture.begin(), prepared("a"));
         fixture.begin();
         fixture.applyAll();
 
@@ -115,7 +115,7 @@ class TransactionListingTest {
                 LeaderFixture.founded(new RuntimeLimits(100, 100, 100, 10, 2, 0, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids = Stream.generate(small::begin).limit(4).toList();
         ids.forEach(id -> {
-            var unused = small.abort(id);
+            var _ = small.abort(id);
         });
 
         assertThat(small.reader().ended()).extracting(ListedTransaction::id).containsExactly(ids.get(3), ids.get(2));

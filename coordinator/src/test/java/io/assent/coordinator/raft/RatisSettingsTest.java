@@ -48,7 +48,7 @@ class RatisSettingsTest {
         CountDownLatch end = new CountDownLatch(1);
         try (ThreadPoolExecutor pool = pool(name)) {
             for (int i = 0; i < BURST; i++) {
-                var unused = pool.submit(() -> {
+                var _ = pool.submit(() -> {
                     busy.countDown();
                     end.await();
                     return null;

@@ -125,7 +125,7 @@ class ReplicaChangeTest {
                     || copy.voters(0).isPresent();
         });
         await().atMost(MAX_WAIT).until(() -> {
-            var unused = log.handOver(any -> true);
+            var _ = log.handOver(any -> true);
             return copy.voters(0).isPresent();
         });
     }
@@ -152,7 +152,7 @@ class ReplicaChangeTest {
         await().atMost(MAX_WAIT).until(() -> {
             log.append(LogCluster.nextBatch(), log.leadership().term(), List.of());
             if (first.needsNewTerm(0)) {
-                var unused = log.handOver(any -> true);
+                var _ = log.handOver(any -> true);
             }
             first.reconfigure(0, nodes.getLast(), true);
             return hasTwoVoters(first);

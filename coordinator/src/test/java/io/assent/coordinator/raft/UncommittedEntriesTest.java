@@ -74,7 +74,7 @@ class UncommittedEntriesTest {
         Map<String, String> settings = new HashMap<>(NO_TIMEOUTS);
         settings.putAll(overrides);
         cluster = new LogCluster(directory, 3, 1, settings).startAll();
-        var unused = heartbeats.scheduleWithFixedDelay(this::sendHeartbeats, 0, 20, TimeUnit.MILLISECONDS);
+        var _ = heartbeats.scheduleWithFixedDelay(this::sendHeartbeats, 0, 20, TimeUnit.MILLISECONDS);
         elect(1);
         long founded = cluster.commit(0, Records.founded()).index();
         until(() -> cluster.running().stream().allMatch(node -> node.log(0).appliedIndex() == founded));
@@ -90,7 +90,7 @@ class UncommittedEntriesTest {
     void aMembershipChangeIsReportedAsInProgressUntilItIsCommitted() throws IOException {
         start(Map.of());
         synchronized (log(1).logObserver()) {
-            var unused = changeMembers(peers(1, 2));
+            var _ = changeMembers(peers(1, 2));
             assertThat(division(1).getRaftConf().getCurrentPeers()).hasSize(2);
 
             assertThat(settle(null).obstacle()).contains("in progress");
@@ -119,7 +119,7 @@ class UncommittedEntriesTest {
     void aLeaderElectedDuringAnUncommittedMembershipChangeUsesOnlyTheNewMemberList() throws IOException {
         start(Map.of());
         synchronized (log(1).logObserver()) {
-            var unused = changeMembers(peers(1, 2));
+            var _ = changeMembers(peers(1, 2));
             long joint = division(1).getRaftConf().getLogEntryIndex();
             until(() -> division(2).getRaftLog().getFlushIndex() >= joint);
             assertThat(division(2).getRaftConf().getPreviousPeers()).hasSize(3);

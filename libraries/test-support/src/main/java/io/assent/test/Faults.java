@@ -89,7 +89,7 @@ final class Faults {
 
     private void pause(Duration delay) {
         try {
-            boolean unused = delaysEnded.await(TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
+            boolean _ = delaysEnded.await(TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

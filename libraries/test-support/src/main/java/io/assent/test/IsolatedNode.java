@@ -37,7 +37,7 @@ final class IsolatedNode implements AutoCloseable {
 
     static IsolatedNode start() {
         // DriverManager searches for drivers once per JVM, in the context class loader of its first caller.
-        Enumeration<?> unused = DriverManager.getDrivers();
+        Enumeration<?> _ = DriverManager.getDrivers();
         Path parent = Path.of(System.getProperty("java.io.tmpdir"));
         try {
             TemporaryDirectory directory = TemporaryDirectory.create(parent);

@@ -83,7 +83,7 @@ class FaultsIT extends StoreFixture {
     void awaitCompletionTimesOutAndNamesTheBranchWhoseCommitIsDelayed() {
         assent.delayOnce("shop", Point.BEFORE_COMMIT, Duration.ofDays(1));
 
-        CompletableFuture<Void> unused = CompletableFuture.runAsync(() -> sell("tea"));
+        CompletableFuture<Void> _ = CompletableFuture.runAsync(() -> sell("tea"));
         await().atMost(Duration.ofMinutes(1))
                 .pollInterval(Duration.ofMillis(10))
                 .until(() -> assent.transactions().stream().anyMatch(sale -> sale.outcome() != null));

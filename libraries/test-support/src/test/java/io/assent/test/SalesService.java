@@ -153,7 +153,7 @@ final class SalesService implements AutoCloseable {
         @PostMapping("/action")
         void action(@RequestParam String item, @RequestParam String peer) {
             sell(item, peer, () -> {
-                Object unused = actions.run(payments, item);
+                Object _ = actions.run(payments, item);
                 sales.sell(item);
             });
         }

@@ -144,6 +144,7 @@ final class PropagationConfiguration {
 
         @Bean
         @Order(Ordered.LOWEST_PRECEDENCE)
+        @SuppressWarnings("removal") // Applications still use RestTemplate.
         RestTemplateCustomizer assentPropagatingRestTemplates(PropagationInterceptor interceptor) {
             return interceptor::addTo;
         }
@@ -183,6 +184,7 @@ final class PropagationConfiguration {
         /** Gives a template the observer's registry, unless it already has one. */
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
+        @SuppressWarnings({"ReferenceEquality", "removal"}) // Applications still use RestTemplate.
         RestTemplateCustomizer assentRestTemplateObservations(ReadFailureObserver observer) {
             return template -> {
                 if (template.getObservationRegistry() == ObservationRegistry.NOOP) {

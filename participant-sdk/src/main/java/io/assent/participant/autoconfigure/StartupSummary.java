@@ -16,6 +16,7 @@ record StartupSummary(ConfigurableListableBeanFactory beans, List<URI> coordinat
     private static final Logger LOG = LoggerFactory.getLogger(StartupSummary.class);
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void onApplicationEvent(ContextRefreshedEvent event) {
         if (event.getApplicationContext().getAutowireCapableBeanFactory() != beans) {
             return; // A child context, such as that of the management server.

@@ -11,6 +11,7 @@ record Tracing(ObservationRegistry observations) {
 
     static final Tracing OFF = new Tracing(ObservationRegistry.NOOP);
 
+    @SuppressWarnings("ReferenceEquality")
     boolean isOn() {
         return observations != ObservationRegistry.NOOP;
     }

@@ -14,6 +14,7 @@ import org.springframework.context.annotation.Bean;
 public final class TracingAutoConfiguration {
 
     @Bean
+    @SuppressWarnings("ReferenceEquality")
     Tracing assentTracing(ObjectProvider<Tracer> tracer, ObjectProvider<ObservationRegistry> observations) {
         // Treat Spring Boot's no-op tracer as absent. Otherwise every transaction would be timed although nothing is
         // traced.

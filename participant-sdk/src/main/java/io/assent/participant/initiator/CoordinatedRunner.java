@@ -162,7 +162,7 @@ record CoordinatedRunner(
         InitiatorLog.began(settings, id);
         TransactionContext context = newContext(settings, () -> id);
         // The first call of id() starts the timeout, which thus excludes any wait for a transaction with the same key.
-        TransactionId unused = context.id();
+        TransactionId _ = context.id();
         return context;
     }
 

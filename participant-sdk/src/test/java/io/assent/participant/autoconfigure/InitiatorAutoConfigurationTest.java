@@ -39,6 +39,7 @@ import org.springframework.web.client.RestClient;
 
 /** Tests the beans, the properties and the annotation of an initiator against a stub coordinator. */
 @SystemTest
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 class InitiatorAutoConfigurationTest {
 
     private static final String ID = "0000000000000000000000000000000000000000";

@@ -50,7 +50,7 @@ class IdempotencyTest {
         public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
             assertThat(key).matches("[!-~]{1,128}");
             TransactionId fresh = begin(request, until);
-            TransactionId holder = keys.computeIfAbsent(key, unused -> fresh);
+            TransactionId holder = keys.computeIfAbsent(key, _ -> fresh);
             KeyedBegin begun = new KeyedBegin(get(holder, until), holder.equals(fresh));
             if (!begun.created()) {
                 duplicates.release();

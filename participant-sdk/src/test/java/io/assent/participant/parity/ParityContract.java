@@ -198,7 +198,7 @@ abstract class ParityContract {
     @Test
     void branchOnARepositoryInterfaceAppliesToItsInheritedMethods() {
         List<Scenario.Request> save = List.of(
-                (service, unused) -> service.bean(ShopApplication.Parts.class).save(new ShopApplication.Part()));
+                (service, _) -> service.bean(ShopApplication.Parts.class).save(new ShopApplication.Part()));
 
         run(save, Mode.BRANCH, true);
         assertThat(state()).contains("parts 0");
@@ -236,7 +236,7 @@ abstract class ParityContract {
     @Test
     void localBranchMethodKeepsTheLevelOfItsServiceAndRestoresThatOfTheRequestsConnection() {
         Callable<Integer> level = () -> shop.jdbc().execute(Connection::getTransactionIsolation);
-        Scenario.Request request = (service, unused) -> List.of(
+        Scenario.Request request = (service, _) -> List.of(
                 service.branchOrLocal(() ->
                         service.serializable(() -> Scenario.steps(() -> service.itemA().quantity++, level))),
                 service.required(level));

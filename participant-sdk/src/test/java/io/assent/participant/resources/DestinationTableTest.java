@@ -380,7 +380,7 @@ class DestinationTableTest {
 
     /** The steps of a situation fail when the transaction aborts. One that fails too early leaves an empty cell. */
     private static void ignoreFailure(Runnable steps) {
-        Throwable unused = catchThrowable(steps::run);
+        Throwable _ = catchThrowable(steps::run);
     }
 
     private String place(Optional<BranchAccess> enclosing) {

@@ -336,7 +336,7 @@ class IgnoredFailureTest extends HotelFixture {
         try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
             try {
                 assertCancelled("/hotel/room has not reached it", () -> {
-                    var unused = thread.submit(ContextSnapshotFactory.builder()
+                    var _ = thread.submit(ContextSnapshotFactory.builder()
                             .build()
                             .captureAll()
                             .wrap(step));

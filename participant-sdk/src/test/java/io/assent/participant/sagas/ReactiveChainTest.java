@@ -158,6 +158,7 @@ class ReactiveChainTest extends HotelFixture {
     }
 
     @Test
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats two tests with another setting of Reactor.
     void chainIsObservedWithAutomaticContextPropagation() throws Exception {
         Hooks.enableAutomaticContextPropagation();
         try {

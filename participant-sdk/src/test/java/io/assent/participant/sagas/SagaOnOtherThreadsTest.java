@@ -385,7 +385,7 @@ class SagaOnOtherThreadsTest extends AgencyFixture {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         Function<Script, Script> unfinishedAfter = call -> () -> {
             CompletableFuture<Void> called = new CompletableFuture<>();
-            var unused = futures.async(() -> {
+            var _ = futures.async(() -> {
                 call.run();
                 called.complete(null);
                 ended.join();

@@ -30,6 +30,7 @@ import reactor.core.publisher.Mono;
 
 /** Tests how sagas travel with HTTP requests, and how repeated and unanswered requests affect them. */
 @SystemTest
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 class SagaOverHttpTest extends HotelFixture {
 
     @Override

@@ -95,7 +95,7 @@ abstract class StepStandbyContract extends HotelFixture {
 
     private void writeOnlyToThePrimary(Script write) throws SQLException {
         replication.interrupt();
-        Future<?> unused = blocked(write);
+        Future<?> _ = blocked(write);
         replication.revealCommits();
     }
 

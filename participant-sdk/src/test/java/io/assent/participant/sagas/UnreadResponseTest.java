@@ -13,6 +13,7 @@ import org.springframework.web.client.RestClient;
 
 /** Tests that a step whose successful response the client cannot read does not stay in effect unnoticed. */
 @SystemTest
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 class UnreadResponseTest extends HotelFixture {
 
     @Override

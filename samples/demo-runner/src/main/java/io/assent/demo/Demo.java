@@ -48,7 +48,7 @@ public final class Demo {
         quietLogs();
         // The servers must not outlive a script that was killed.
         ProcessHandle.current().parent().ifPresent(script -> {
-            CompletableFuture<Void> unused = script.onExit().thenRun(() -> System.exit(1));
+            CompletableFuture<Void> _ = script.onExit().thenRun(() -> System.exit(1));
         });
         DemoOutput output = new DemoOutput(new PrintStream(System.out, true, StandardCharsets.UTF_8), System::nanoTime);
         boolean passed = false;

@@ -59,7 +59,7 @@ final class JoinTargetCheck implements DisposableBean {
                     scheduler.shutdown();
                 }
             };
-            var unused = scheduler.scheduleWithFixedDelay(attempt, 0, RETRY_SECONDS, TimeUnit.SECONDS);
+            var _ = scheduler.scheduleWithFixedDelay(attempt, 0, RETRY_SECONDS, TimeUnit.SECONDS);
         }
     }
 

@@ -187,7 +187,7 @@ final class CatalogLeader {
     /** Tells a node that the latest catalog no longer lists it. A node that misses this finds out by itself. */
     void notifyRemoved(ClusterNode node) {
         Catalog catalog = latest();
-        var unused = send(node, new SyncForm(catalog.cluster(), CatalogClient.encode(catalog), 0, null, null));
+        var _ = send(node, new SyncForm(catalog.cluster(), CatalogClient.encode(catalog), 0, null, null));
     }
 
     // Rounds

@@ -39,7 +39,7 @@ public final class CatalogTasks implements AutoCloseable {
 
     /** Starts the tasks. The logs must be running. */
     public void start() {
-        var unused = following.scheduleWithFixedDelay(this::follow, 0, FOLLOW_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = following.scheduleWithFixedDelay(this::follow, 0, FOLLOW_MILLIS, TimeUnit.MILLISECONDS);
         repeat(leader::runRound, ROUND_MILLIS);
     }
 
@@ -80,7 +80,7 @@ public final class CatalogTasks implements AutoCloseable {
             }
         };
         if (!requesting.isShutdown()) {
-            var unused = requesting.scheduleWithFixedDelay(guarded, 0, millis, TimeUnit.MILLISECONDS);
+            var _ = requesting.scheduleWithFixedDelay(guarded, 0, millis, TimeUnit.MILLISECONDS);
         }
     }
 

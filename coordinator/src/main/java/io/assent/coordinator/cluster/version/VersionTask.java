@@ -29,7 +29,7 @@ public final class VersionTask implements AutoCloseable {
 
     /** Starts the task. The logs must be running. */
     public void start() {
-        var unused = scheduler.scheduleWithFixedDelay(this::run, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = scheduler.scheduleWithFixedDelay(this::run, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void run() {

@@ -50,7 +50,7 @@ final class AcceptorConnection {
 
     /** Reports votes that the local acceptor has accepted. No reply is expected. */
     void report(AcceptorRequest.VoteBundle votes) {
-        var unused = offer(ApiPaths.ACCEPTOR_REPORTS, votes);
+        var _ = offer(ApiPaths.ACCEPTOR_REPORTS, votes);
     }
 
     private CompletableFuture<AcceptorReply> offer(String path, AcceptorRequest request) {

@@ -89,24 +89,24 @@ final class AcceptorMetrics {
 
     private static String kind(AcceptorRequest request) {
         return switch (request) {
-            case AcceptorRequest.VoteBundle ignored -> "votes";
+            case AcceptorRequest.VoteBundle _ -> "votes";
             case AcceptorRequest.Phase1a ignored -> "promise";
             case AcceptorRequest.Phase2a ignored -> "acceptance";
-            case AcceptorRequest.Learned ignored -> "learned";
-            case AcceptorRequest.Seal ignored -> "seal";
-            case AcceptorRequest.ListUnlearned ignored -> "unlearned";
-            case AcceptorRequest.Forget ignored -> "forget";
-            case AcceptorRequest.TakeRounds ignored -> "rounds";
+            case AcceptorRequest.Learned _ -> "learned";
+            case AcceptorRequest.Seal _ -> "seal";
+            case AcceptorRequest.ListUnlearned _ -> "unlearned";
+            case AcceptorRequest.Forget _ -> "forget";
+            case AcceptorRequest.TakeRounds _ -> "rounds";
         };
     }
 
     private static String result(@Nullable AcceptorReply reply) {
         return switch (reply) {
             case null -> "failed";
-            case AcceptorReply.Refused ignored -> "refused";
-            case AcceptorReply.SealRefused ignored -> "refused";
-            case AcceptorReply.Rejected ignored -> "rejected";
-            case AcceptorReply.Misaddressed ignored -> "misaddressed";
+            case AcceptorReply.Refused _ -> "refused";
+            case AcceptorReply.SealRefused _ -> "refused";
+            case AcceptorReply.Rejected _ -> "rejected";
+            case AcceptorReply.Misaddressed _ -> "misaddressed";
             default -> "done";
         };
     }

@@ -266,8 +266,8 @@ public final class AcceptorStore implements AutoCloseable {
                 newestTransaction = higher(newestTransaction, id);
             }
             case AcceptorRecord.HorizonPassed r -> horizonIncarnation = r.incarnation();
-            case AcceptorRecord.SealSet ignored -> {}
-            case AcceptorRecord.RoundsUsed ignored -> {}
+            case AcceptorRecord.SealSet _ -> {}
+            case AcceptorRecord.RoundsUsed _ -> {}
         }
     }
 

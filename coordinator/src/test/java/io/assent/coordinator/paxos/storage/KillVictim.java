@@ -34,7 +34,7 @@ final class KillVictim {
 
     private void vote(long sequence) throws InterruptedException {
         permits.acquire();
-        var unused = store.submit(Stores.vote(sequence)).thenAccept(reply -> {
+        var _ = store.submit(Stores.vote(sequence)).thenAccept(reply -> {
             System.out.println((reply instanceof AcceptorReply.VotesAccepted ? "accepted " : "rejected ") + sequence);
             permits.release();
         });
@@ -44,8 +44,8 @@ final class KillVictim {
     private void decide(long last) {
         System.out.println("decided " + last);
         for (long i = last - BLOCK + 1; i <= last; i++) {
-            var unused = store.submit(Stores.learned(i));
+            var _ = store.submit(Stores.learned(i));
         }
-        var unused = store.submit(Stores.forget(last - BLOCK));
+        var _ = store.submit(Stores.forget(last - BLOCK));
     }
 }

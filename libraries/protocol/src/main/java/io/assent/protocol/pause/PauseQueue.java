@@ -280,7 +280,7 @@ public final class PauseQueue {
             if (role != null && pause.scope.awaits(role, host.proven(role.id()))) {
                 if (now >= nextInquiryAt) {
                     nextInquiryAt = now + INQUIRY_INTERVAL;
-                    boolean unused = inquire(pause.awaited, pause.scope, INQUIRY_AGE);
+                    boolean _ = inquire(pause.awaited, pause.scope, INQUIRY_AGE);
                 }
                 return;
             }

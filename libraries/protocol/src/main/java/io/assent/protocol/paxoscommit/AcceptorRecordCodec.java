@@ -159,7 +159,7 @@ public final class AcceptorRecordCodec {
     private static void writeRegistrar(DataOutput out, @Nullable RegistrarValue value) throws IOException {
         switch (value) {
             case null -> out.writeByte(NO_REGISTRAR);
-            case RegistrarValue.Aborted ignored -> out.writeByte(REGISTRAR_ABORTED);
+            case RegistrarValue.Aborted _ -> out.writeByte(REGISTRAR_ABORTED);
             case Registered registered -> {
                 out.writeByte(REGISTERED);
                 RecordFields.writeAll(out, registered.participants(), (to, address) -> {

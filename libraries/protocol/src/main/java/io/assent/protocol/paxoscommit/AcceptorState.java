@@ -67,7 +67,7 @@ public record AcceptorState(
             case AcceptorRequest.VoteBundle votes -> onVotes(votes);
             case AcceptorRequest.Phase1a request1a -> onPhase1a(request1a);
             case AcceptorRequest.Phase2a request2a -> onPhase2a(request2a);
-            case AcceptorRequest.Learned ignored ->
+            case AcceptorRequest.Learned _ ->
                 learned
                         ? unchanged(new AcceptorReply.LearnedAcknowledged())
                         : changed(
@@ -149,7 +149,7 @@ public record AcceptorState(
             case AcceptorRecord.Promised r -> withPromise(r.ballot());
             case AcceptorRecord.Voted r -> withVotes(r);
             case AcceptorRecord.Accepted r -> withAccepted(r);
-            case AcceptorRecord.MarkedLearned ignored -> known(transaction);
+            case AcceptorRecord.MarkedLearned _ -> known(transaction);
             case AcceptorRecord.FullState r -> r.state();
         };
     }

@@ -20,7 +20,7 @@ public record Proposal(RegistrarValue registrar, SortedMap<String, BranchValue> 
             case Registered registered ->
                 branches.size() == registered.participants().size()
                         && branches.keySet().stream().allMatch(registered::contains);
-            case RegistrarValue.Aborted ignored -> branches.isEmpty();
+            case RegistrarValue.Aborted _ -> branches.isEmpty();
         };
         if (!complete) {
             throw new IllegalArgumentException("A proposal must have values for exactly the registered participants: "

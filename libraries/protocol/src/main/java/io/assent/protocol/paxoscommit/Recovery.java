@@ -39,7 +39,7 @@ public final class Recovery {
                 id, "the registrar", counted.values().stream().map(AcceptorReply.Phase1b::registrar));
         return switch (registrar) {
             case null -> Proposal.ABORT;
-            case RegistrarValue.Aborted ignored -> Proposal.ABORT;
+            case RegistrarValue.Aborted _ -> Proposal.ABORT;
             case Registered registered -> {
                 SortedMap<String, BranchValue> values = new TreeMap<>();
                 for (RegistrarValue.Address address : registered.participants()) {

@@ -91,7 +91,7 @@ final class AcceptorModelProcess {
         switch (reply) {
             case AcceptorReply.Phase1b r -> highestPromiseSent = Ballot.max(highestPromiseSent, r.ballot());
             case AcceptorReply.Phase2b r -> highestPromiseSent = Ballot.max(highestPromiseSent, r.ballot());
-            case AcceptorReply.VotesAccepted ignored -> acknowledgedVotes = true;
+            case AcceptorReply.VotesAccepted _ -> acknowledgedVotes = true;
             default -> {}
         }
         replyTo.accept(reply);

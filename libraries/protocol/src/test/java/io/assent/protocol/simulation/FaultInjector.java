@@ -198,26 +198,29 @@ final class FaultInjector {
         int kind = scheduler.below(4);
         long length = scheduler.between(100, 4_000);
         world.trace().moment("network cut");
-        if (kind == 0) {
-            cut(from, to, length);
-        } else if (kind == 1) {
-            cut(from, to, length);
-            cut(to, from, length);
-        } else if (kind == 2) {
-            int node = world.leaderOrAny().id();
-            boolean answersOnly = scheduler.chance(0.5);
-            for (int other = world.nodes().size(); other < world.places() - 2; other++) {
-                cut(other, node, length);
-                if (!answersOnly) {
-                    cut(node, other, length);
+        switch (kind) {
+            case 0 -> cut(from, to, length);
+            case 1 -> {
+                cut(from, to, length);
+                cut(to, from, length);
+            }
+            case 2 -> {
+                int node = world.leaderOrAny().id();
+                boolean answersOnly = scheduler.chance(0.5);
+                for (int other = world.nodes().size(); other < world.places() - 2; other++) {
+                    cut(other, node, length);
+                    if (!answersOnly) {
+                        cut(node, other, length);
+                    }
                 }
             }
-        } else {
-            int node = world.leaderOrAny().id();
-            for (int other = 0; other < world.places(); other++) {
-                if (other != node && (other < world.nodes().size() || scheduler.chance(0.3))) {
-                    cut(node, other, length);
-                    cut(other, node, length);
+            default -> {
+                int node = world.leaderOrAny().id();
+                for (int other = 0; other < world.places(); other++) {
+                    if (other != node && (other < world.nodes().size() || scheduler.chance(0.3))) {
+                        cut(node, other, length);
+                        cut(other, node, length);
+                    }
                 }
             }
         }

@@ -87,7 +87,7 @@ final class Initiator {
         int wanted = scheduler.chance(workload.alone()) ? 1 : Math.min(left.size(), 2 + scheduler.below(2));
         long sum = 0;
         for (int i = 0; i < wanted; i++) {
-            int participant = left.remove(scheduler.below(left.size()));
+            int participant = left.remove(/* index */ scheduler.below(left.size()));
             if (scheduler.chance(workload.leaveEarly())) {
                 // The first call reads and votes READ_ONLY. The second then writes at the same participant.
                 addCall(participant, null, 1.0);

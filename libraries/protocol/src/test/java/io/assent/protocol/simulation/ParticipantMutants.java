@@ -44,7 +44,7 @@ final class ParticipantMutants {
     }
 
     /** Disables a check by rewriting messages to match the branch's actual work. */
-    private abstract static class Uncompared extends Hooks {
+    abstract static class Uncompared extends Hooks {
 
         abstract @Nullable String token(@Nullable Work work, @Nullable String named);
 

@@ -42,7 +42,7 @@ class LateLogResultsTest {
     private static final Member SOLE = new Member("a", "http://a", null, Member.DEFAULT_PROTOCOLS, true, "t", 2, null);
 
     /** The phases that a transaction can reach before the result of its ENROLL record arrives. */
-    private enum Progress {
+    enum Progress {
         ACTIVE,
         PREPARING,
         DECIDING,

@@ -30,6 +30,7 @@ import org.springframework.web.reactive.function.client.WebClient;
  */
 @SystemTest
 @ExtendWith(OutputCaptureExtension.class)
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 class AdoptionIT extends ShopFixture {
 
     static final List<String> CLIENTS = List.of("Template", "RestBuilder", "WebBuilder", "RestClient", "WebClient");

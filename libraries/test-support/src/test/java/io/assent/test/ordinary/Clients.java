@@ -18,6 +18,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 
 /** The client beans of the {@link Shop}. Each "plain" one is as in tutorials, and its "boot" twin follows the warning. */
 @LoadBalancerClients(defaultConfiguration = Clients.Instances.class)
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 class Clients {
 
     /** Resolves every service name to the depot. */

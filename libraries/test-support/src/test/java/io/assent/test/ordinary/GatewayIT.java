@@ -103,7 +103,7 @@ class GatewayIT extends ShopFixture {
                         .filter(header -> header.getKey().startsWith("Assent-"))
                         .forEach(header -> headers.addAll(header.getKey(), header.getValue())))
                 .retrieve()
-                .onStatus(response -> true)
+                .onStatus(_ -> true, (_, _) -> {})
                 .toBodilessEntity();
     }
 

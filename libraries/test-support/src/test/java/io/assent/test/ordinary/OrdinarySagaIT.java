@@ -225,7 +225,7 @@ class OrdinarySagaIT extends ShopFixture {
                 }),
                 flow("future", "tea", () -> {
                     book("tea");
-                    var unused = helpers.later(this::mail);
+                    var _ = helpers.later(this::mail);
                     outside.awaitRequest("/held/mail");
                 }),
                 flow("plain thread", "tea", () -> {

@@ -63,6 +63,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
      * @param handler a handler bean, or the target behind that bean's proxy
      * @throws IllegalArgumentException if the handler is neither
      */
+    @SuppressWarnings("ReferenceEquality")
     NamedHandler of(@Nullable ActionHandler<?, ?> handler) {
         if (handler == null) {
             throw new IllegalArgumentException("The action handler must not be null.");

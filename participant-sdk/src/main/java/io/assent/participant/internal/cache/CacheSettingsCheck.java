@@ -70,6 +70,7 @@ final class CacheSettingsCheck {
     }
 
     /** Returns whether a Caffeine cache has an {@code Expiry}, and a decorator keeps the SDK from adapting to it. */
+    @SuppressWarnings("ReferenceEquality")
     static boolean hasExpiryBehindDecorator(Cache cache) {
         return HAS_CAFFEINE && Caffeine.hasExpiry(cache) && CacheProvider.of(cache) == CacheProvider.UNKNOWN;
     }

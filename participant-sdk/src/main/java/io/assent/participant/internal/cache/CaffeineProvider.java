@@ -66,7 +66,7 @@ final class CaffeineProvider implements CacheProvider {
      * still being loaded, so any later entry was loaded after this version was created.
      */
     private void removeEntryOfOtherVersion(String version, Object key) {
-        Map<Object, String> lastRead = LAST_READ.get(caffeine, unused -> new ConcurrentHashMap<>());
+        Map<Object, String> lastRead = LAST_READ.get(caffeine, _ -> new ConcurrentHashMap<>());
         if (!version.equals(lastRead.get(key))) {
             pruneIfLarge(lastRead);
             caffeine.invalidate(key);

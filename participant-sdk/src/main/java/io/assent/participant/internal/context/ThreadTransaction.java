@@ -71,6 +71,7 @@ public final class ThreadTransaction {
      * entry of that transaction. A transaction can have several entries: one from {@link #afterBegin}, and one from
      * each callback of its {@link EndMarker}.
      */
+    @SuppressWarnings("ReferenceEquality")
     public static void afterEnd(TransactionExecution transaction) {
         for (Entry entry = INNERMOST.get(); entry != null; entry = entry.outer()) {
             if (entry.transaction() == transaction) {

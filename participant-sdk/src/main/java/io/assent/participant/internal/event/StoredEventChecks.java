@@ -111,7 +111,7 @@ public final class StoredEventChecks implements MethodInterceptor {
             for (Object publication : publications) {
                 try {
                     // This deserializes the event, and throws if the event cannot be read in full.
-                    Object unused = ((TargetEventPublication) publication).getEvent();
+                    Object _ = ((TargetEventPublication) publication).getEvent();
                     readable.add(publication);
                 } catch (RuntimeException e) {
                     failure = e;

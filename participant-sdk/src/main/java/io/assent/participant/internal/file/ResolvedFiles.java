@@ -28,7 +28,7 @@ final class ResolvedFiles {
     void record(Path file) {
         TransactionContext context = TransactionContext.current();
         if (context != null) {
-            Map<Path, Optional<State>> files = seen.computeIfAbsent(context, unused -> new ConcurrentHashMap<>());
+            Map<Path, Optional<State>> files = seen.computeIfAbsent(context, _ -> new ConcurrentHashMap<>());
             if (files.size() < MAX_FILES) {
                 files.putIfAbsent(file, stateOf(file));
             }

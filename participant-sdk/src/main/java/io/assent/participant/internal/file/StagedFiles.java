@@ -135,7 +135,7 @@ public final class StagedFiles implements TransactionalFiles {
         runLocked(target, (id, change) -> {
             stageDeletionOfSource(source);
             try (InputStream content = Files.newInputStream(file)) {
-                return changes.stageContent(id, change, unused -> content);
+                return changes.stageContent(id, change, _ -> content);
             } catch (IOException | RuntimeException e) {
                 throw new UncheckedIOException(
                         "Failed to move the file \"" + source + "\": " + e,

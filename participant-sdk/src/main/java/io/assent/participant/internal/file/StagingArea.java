@@ -167,7 +167,7 @@ public final class StagingArea implements SmartLifecycle {
             return;
         }
         cleaner = Executors.newSingleThreadScheduledExecutor(BackgroundThreads.virtual("assent-files"));
-        ScheduledFuture<?> unused = cleaner.scheduleWithFixedDelay(
+        ScheduledFuture<?> _ = cleaner.scheduleWithFixedDelay(
                 () -> cleanUp(actions), 0, CLEANUP_INTERVAL.toSeconds(), TimeUnit.SECONDS);
     }
 

@@ -52,6 +52,7 @@ public final class TomcatThreads {
      * up to the given time, and returns the scope that releases the permit. It does nothing on a virtual thread, or in
      * a server other than Tomcat.
      */
+    @SuppressWarnings("ReferenceEquality")
     public static Function<Duration, LocalBranches.Scope> admissionFor(ApplicationContext application) {
         AtomicReference<@Nullable TomcatThreads> current = new AtomicReference<>();
         return timeout -> {

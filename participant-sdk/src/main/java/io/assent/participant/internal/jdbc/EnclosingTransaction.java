@@ -34,6 +34,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>An instance is confined to its thread.
  */
+@SuppressWarnings("ReferenceEquality")
 public final class EnclosingTransaction implements AutoCloseable {
 
     private static final ThreadLocal<@Nullable EnclosingTransaction> CURRENT = new ThreadLocal<>();

@@ -116,6 +116,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     }
 
     /** Adds this interceptor to a template. If the application removes it, participants reject the template's calls. */
+    @SuppressWarnings("removal") // Applications still use RestTemplate.
     public void addTo(RestTemplate template) {
         template.getInterceptors().add(this);
         template.getClientHttpRequestInitializers().add(request -> markIfRemoved(template, request));
@@ -126,6 +127,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
      * If the template no longer has this interceptor, adds the headers that tell a participant that the request was
      * sent without its caller's transaction or saga.
      */
+    @SuppressWarnings("removal") // Applications still use RestTemplate.
     private void markIfRemoved(RestTemplate template, HttpRequest request) {
         if (!template.getInterceptors().contains(this)) {
             Propagator.marksOf(Caller.current(), request.getMethod().name()).forEach(request.getHeaders()::set);

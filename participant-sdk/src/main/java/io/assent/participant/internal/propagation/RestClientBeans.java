@@ -50,6 +50,7 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
     }
 
     @Override
+    @SuppressWarnings("removal") // Applications still use RestTemplate.
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof RestTemplate template) {
             whenRunning(() -> adaptTemplate(template, name));
@@ -69,6 +70,7 @@ public final class RestClientBeans extends PhasedLifecycle implements BeanPostPr
         return bean.getClass().getName().startsWith(SPRING_CLASSES) || StreamingRequests.isProxy(bean);
     }
 
+    @SuppressWarnings("removal") // Applications still use RestTemplate.
     private void adaptTemplate(RestTemplate template, String name) {
         // A mock or a scoped proxy has no state of its own.
         if (PropertyAccessorFactory.forDirectFieldAccess(template).getPropertyValue("interceptors") == null) {

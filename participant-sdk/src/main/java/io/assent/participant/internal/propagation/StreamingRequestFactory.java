@@ -98,7 +98,7 @@ final class StreamingRequestFactory extends InterceptingClientHttpRequestFactory
             }
             // Without a transaction or saga, the OutgoingCall only adds its headers and examines the response. It does
             // not read the body and never resends the request, so an empty array replaces the body.
-            return PropagationInterceptor.send(call, request, new byte[0], (same, unused) -> request.execute());
+            return PropagationInterceptor.send(call, request, new byte[0], (same, _) -> request.execute());
         }
     }
 }

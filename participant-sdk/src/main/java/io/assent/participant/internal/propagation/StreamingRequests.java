@@ -51,6 +51,7 @@ public final class StreamingRequests implements BeanPostProcessor {
      * Proxies a builder or a client, so that each client from {@code build()}, also after {@code mutate()}, gets the
      * factory.
      */
+    @SuppressWarnings("ReferenceEquality")
     private static Object proxyFor(Object target, Class<?> type) {
         return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
             if (ReflectionUtils.isEqualsMethod(method) && arguments[0] == proxy) {

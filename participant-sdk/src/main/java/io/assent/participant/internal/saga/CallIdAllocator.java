@@ -38,7 +38,7 @@ final class CallIdAllocator {
 
     synchronized AssignedId acquire(String request) {
         String key = digest(request);
-        EqualRequests equal = recent.computeIfAbsent(key, unused -> new EqualRequests(evictions, new BitSet()));
+        EqualRequests equal = recent.computeIfAbsent(key, _ -> new EqualRequests(evictions, new BitSet()));
         if (recent.size() > LIMIT) {
             recent.pollFirstEntry();
             evictions++;

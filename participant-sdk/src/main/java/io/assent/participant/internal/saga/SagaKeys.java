@@ -191,7 +191,7 @@ public final class SagaKeys implements AutoCloseable {
     public void close() {
         scheduler.shutdown();
         try {
-            boolean unused = scheduler.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            boolean _ = scheduler.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -162,7 +162,7 @@ final class StepScanner {
         hasIdempotencyKeys |= !saga.idempotencyKey().isEmpty();
         try {
             // Creating the settings validates them.
-            SagaInterceptor.Settings unused =
+            SagaInterceptor.Settings _ =
                     SagaInterceptor.Settings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);
         } catch (IllegalArgumentException e) {
             mistakes.add(source.unusable("has an invalid name, key or timeout", String.valueOf(e.getMessage())));

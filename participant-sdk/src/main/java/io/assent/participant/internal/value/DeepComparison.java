@@ -28,6 +28,7 @@ import tools.jackson.databind.JsonNode;
  * compares field by field, and includes the classes. The application's {@code equals} methods are not trusted, because
  * they often ignore fields. A list, set or map may change its implementation. An instance serves one comparison.
  */
+@SuppressWarnings("ReferenceEquality")
 public final class DeepComparison {
 
     /**

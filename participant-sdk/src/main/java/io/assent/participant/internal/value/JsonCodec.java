@@ -146,7 +146,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
         String text = fallback().writeWithAnyMapper(value, comparison);
         // A later read tries the ordinary mapper first, and uses the fallback only if Jackson rejects the type. Reading
         // the text now checks that it does not fail in some other way.
-        Object unused = read(text);
+        Object _ = read(text);
         return text;
     }
 
@@ -235,6 +235,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     }
 
     /** Returns whether Jackson has rejected the type itself, and the fallback has not been tried yet. */
+    @SuppressWarnings("ReferenceEquality")
     private boolean needsFallback(JacksonException failure) {
         return failure instanceof InvalidDefinitionException && json != FallbackMapper.INSTANCE;
     }

@@ -45,6 +45,7 @@ import org.springframework.web.client.RestTemplate;
 /** Tests which calls take part in a transaction or a saga, and that the SDK leaves all others as they are. */
 @ExtendWith(OutputCaptureExtension.class)
 @SystemTest
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 class CallBoundaryTest extends InitiatorFixture {
 
     private static final SagaContext SAGA = SagaContext.of("http://127.0.0.1:1/lra-coordinator/trip");

@@ -195,7 +195,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
         assertThatThrownBy(() -> template().executeWithoutResult(context -> {
                     Thread.ofVirtual().start(() -> {
                         TransactionContext.Scope bound = context.bind();
-                        Throwable unused = catchThrowable(
+                        Throwable _ = catchThrowable(
                                 () -> slow.post().uri(bankA.url()).retrieve().toBodilessEntity());
                         bound.close();
                     });

@@ -62,6 +62,7 @@ import org.springframework.web.client.RestTemplate;
 @SpringBootTest(
         classes = MiddleServiceFixture.Application.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
+@SuppressWarnings("removal") // Applications still use RestTemplate.
 abstract class MiddleServiceFixture {
 
     static final StubCoordinator COORDINATOR = StubCoordinator.succeeding();

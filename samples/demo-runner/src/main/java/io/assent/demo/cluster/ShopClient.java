@@ -64,7 +64,7 @@ public final class ShopClient {
                 .retrieve()
                 .toBodilessEntity();
         customers.add(customer);
-        Optional<Long> unused = balance(customer);
+        Optional<Long> _ = balance(customer);
     }
 
     /** Returns the balance in cents as the shop reports it from its cache, or empty if it does not respond. */

@@ -35,7 +35,7 @@ public final class Tally {
 
     /** Counts a result that has no latency, such as a dropped arrival. */
     public void increment(String status) {
-        statuses.computeIfAbsent(status, unused -> new LongAdder()).increment();
+        statuses.computeIfAbsent(status, _ -> new LongAdder()).increment();
     }
 
     /** Returns the number of committed attempts. */

@@ -14,7 +14,7 @@ public record Page(Path file) {
      */
     public void requireMarkers(String stage) {
         try {
-            var unused = replace(Files.readString(file), stage, "");
+            var _ = replace(Files.readString(file), stage, "");
         } catch (IOException e) {
             throw new IllegalArgumentException("Cannot read " + file + ". Pass an existing document to --write.", e);
         }

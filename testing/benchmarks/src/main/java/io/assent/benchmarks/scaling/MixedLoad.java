@@ -99,7 +99,7 @@ final class MixedLoad implements AutoCloseable {
 
     void start() {
         AtomicLong numbers = new AtomicLong();
-        var unused = clock.scheduleAtFixedRate(
+        var _ = clock.scheduleAtFixedRate(
                 () -> callers.execute(() -> run(numbers.getAndIncrement())),
                 0,
                 TimeUnit.SECONDS.toNanos(1) / RATE,

@@ -24,7 +24,7 @@ final class HealthProbes implements AutoCloseable {
     /** Starts probing. */
     HealthProbes(URI node) {
         for (String path : PATHS) {
-            var unused = scheduler.scheduleWithFixedDelay(
+            var _ = scheduler.scheduleWithFixedDelay(
                     () -> probe(node.resolve(path)), 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
     }

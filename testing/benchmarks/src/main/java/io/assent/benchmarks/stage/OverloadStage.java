@@ -148,7 +148,7 @@ public final class OverloadStage {
             CompilerThreads compilers = CompilerThreads.ofChildren();
             Duration cpuBefore = compilers.cpu();
             long start = System.nanoTime();
-            var unused = overload(fixture, workload, rate(workload, MANY_CALLERS));
+            var _ = overload(fixture, workload, rate(workload, MANY_CALLERS));
             double cores = (double) compilers.cpu().minus(cpuBefore).toNanos() / (System.nanoTime() - start);
             quiet = cores < QUIET_COMPILERS ? quiet + 1 : 0;
             report.progress("warm-up: the JIT compilers use " + Table.number(cores) + " cores");
@@ -167,7 +167,7 @@ public final class OverloadStage {
         try (probes) {
             result = new OpenLoop(workload, 2 * best, settings.maxInFlight()).run(settings.ramp(), settings.window());
         }
-        var unused = fixture.cluster().leader(); // Waits for an election in progress.
+        var _ = fixture.cluster().leader(); // Waits for an election in progress.
         return new Round(
                 best,
                 result.goodput(),

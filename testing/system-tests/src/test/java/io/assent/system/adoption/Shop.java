@@ -43,7 +43,7 @@ record Shop(Adoption adoption, Setup setup, URI url, Path logFile) {
 
     /** Waits for the rows, because a branch's listeners and a saga's compensations can follow the response. */
     void assertTables(String expected) {
-        boolean unused = Polling.within(Timeouts.REQUEST, () -> tables().equals(expected));
+        boolean _ = Polling.within(Timeouts.REQUEST, () -> tables().equals(expected));
         assertThat(tables()).isEqualTo(expected);
     }
 

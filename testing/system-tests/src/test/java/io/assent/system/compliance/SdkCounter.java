@@ -60,7 +60,7 @@ public class SdkCounter {
                     return true;
                 });
             }
-        } catch (RuntimeException ignored) {
+        } catch (RuntimeException _) {
             // The kit asks the handler to swallow the error.
         }
     }

@@ -54,7 +54,7 @@ final class SecuredClusterPage {
 
     private static String withPorts(String text, Map<Integer, Integer> ports) {
         return PORT.matcher(text)
-                .replaceAll(port -> ports.computeIfAbsent(Integer.valueOf(port.group()), unused -> Ports.free())
+                .replaceAll(port -> ports.computeIfAbsent(Integer.valueOf(port.group()), _ -> Ports.free())
                         .toString());
     }
 

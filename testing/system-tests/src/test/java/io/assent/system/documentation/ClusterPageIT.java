@@ -137,8 +137,8 @@ class ClusterPageIT {
     /** Replaces the example's addresses and paths with those of the test. */
     private String localize(String text) {
         return PORT.matcher(text)
-                .replaceAll(port -> ports.computeIfAbsent(port.group(), unused -> Ports.free())
-                        .toString())
+                .replaceAll(port ->
+                        ports.computeIfAbsent(port.group(), _ -> Ports.free()).toString())
                 .replace("0.0.0.0", "127.0.0.1")
                 .replace("/etc/assent", directory.toString())
                 .replace("=coordinator.yaml", "=" + directory.resolve("coordinator.yaml"))

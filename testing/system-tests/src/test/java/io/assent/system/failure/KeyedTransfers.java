@@ -117,7 +117,7 @@ final class KeyedTransfers implements AutoCloseable {
 
     private void repeat(Answer earlier) {
         Server initiator = earlier.key().startsWith(cluster.bankA().name()) ? cluster.bankA() : cluster.bankB();
-        Optional<String> unused = send(initiator, earlier.key(), earlier.body());
+        Optional<String> _ = send(initiator, earlier.key(), earlier.body());
     }
 
     /** Sends a transfer once, and returns the transaction that the response names. */

@@ -68,7 +68,7 @@ public final class LoadBalancer implements AutoCloseable {
         server.createContext("/", this::forward);
         server.setExecutor(threads);
         server.start();
-        ScheduledFuture<?> unused = checks.scheduleWithFixedDelay(
+        ScheduledFuture<?> _ = checks.scheduleWithFixedDelay(
                 this::checkReadiness, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 

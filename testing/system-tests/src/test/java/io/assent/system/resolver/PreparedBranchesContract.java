@@ -164,6 +164,7 @@ abstract class PreparedBranchesContract {
 
     @Test
     @Tag("T4")
+    @SuppressWarnings("ReferenceEquality")
     void afterARestoreAcceptsOnlyAPersistedDecisionOrAnOperatorsOwn() throws IOException, SQLException {
         String backedUp = fixture.commit(fixture.prepare(TWO_PHASE, PAYEE), PAYEE, "stock");
         Path backup = directory.resolve("backup-" + UUID.randomUUID());

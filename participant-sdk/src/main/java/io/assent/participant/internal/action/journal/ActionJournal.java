@@ -172,7 +172,7 @@ public class ActionJournal {
     private static void ensureBranchRow(BranchAccess branch, Intent intent) {
         try (Connection connection = openConnection(branch)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
-            XaSession unused = XaSession.of(connection); // Inserts the row if it is still deferred.
+            XaSession _ = XaSession.of(connection); // Inserts the row if it is still deferred.
         } catch (SQLException e) {
             throw failure("start the action \"" + intent.handler() + "\"", e);
         }

@@ -153,7 +153,7 @@ final class BatchChannel {
     }
 
     private void setAcknowledgementTimer(Duration delay) {
-        var unused = threads.schedule(this::onAcknowledgementTimer, delay.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = threads.schedule(this::onAcknowledgementTimer, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Sends the acknowledgements that no batch has taken in time. The timer repeats until it finds none waiting. */

@@ -31,7 +31,7 @@ final class PendingBody<T> implements BodySubscriber<CompletableFuture<T>> {
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
         delegate.onSubscribe(subscription);
-        var unused = body.whenComplete((content, failure) -> {
+        var _ = body.whenComplete((content, failure) -> {
             if (body.isCancelled()) {
                 subscription.cancel();
             }

@@ -17,6 +17,7 @@ public final class JdbcProxies {
      * @param target the proxied object, which only provides {@code toString}
      * @param handler handles all calls except {@code equals}, {@code hashCode} and {@code toString}
      */
+    @SuppressWarnings("ReferenceEquality")
     public static <T> T of(Class<T> type, Object target, InvocationHandler handler) {
         InvocationHandler withIdentity = (proxy, method, args) -> switch (method.getName()) {
             case "equals" -> proxy == args[0];

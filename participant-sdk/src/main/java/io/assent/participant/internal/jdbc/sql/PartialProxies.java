@@ -46,7 +46,7 @@ public final class PartialProxies {
     private static Callback[] callbacks(Object target, InvocationHandler handler) {
         Dispatcher forward = () -> target;
         MethodInterceptor intercept =
-                (proxy, method, args, unused) -> handler.invoke(proxy, method, args.length == 0 ? null : args);
+                (proxy, method, args, _) -> handler.invoke(proxy, method, args.length == 0 ? null : args);
         return new Callback[] {forward, intercept, NoOp.INSTANCE};
     }
 

@@ -38,7 +38,7 @@ public final class FallbackPropagation {
 
     private static CompletableFuture<@Nullable Object> failingInSaga(CompletionStage<?> stage, FutureCall call) {
         CompletableFuture<@Nullable Object> future = new CompletableFuture<>();
-        var unused = stage.whenComplete((result, failure) -> {
+        var _ = stage.whenComplete((result, failure) -> {
             if (failure == null) {
                 future.complete(result);
                 return;

@@ -44,6 +44,7 @@ final class FutureCall {
         }
 
         /** Returns whether this attempt's future has succeeded with that very object. */
+        @SuppressWarnings("ReferenceEquality")
         boolean hasProduced(@Nullable Object result) {
             Object future = returned instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : returned;
             return future instanceof Future<?> own && own.state() == Future.State.SUCCESS && own.resultNow() == result;
@@ -122,11 +123,11 @@ final class FutureCall {
     private TaskFuture<@Nullable Object> futureForCaller(Object adviceFuture) {
         TaskFuture<@Nullable Object> future = new TaskFuture<>(List.of(task));
         if (adviceFuture instanceof CompletionStage<?> stage) {
-            var unused = stage.whenComplete((result, failure) -> deliver(future, result, failure));
+            var _ = stage.whenComplete((result, failure) -> deliver(future, result, failure));
         } else {
             Thread.startVirtualThread(() -> await((Future<?>) adviceFuture, future));
         }
-        var unused = future.whenCompleteAsync(
+        var _ = future.whenCompleteAsync(
                 (result, failure) -> {
                     if (future.isCancelled() && adviceFuture instanceof Future<?> running) {
                         running.cancel(true);

@@ -190,7 +190,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
 
     private void schedule(Duration interval, Runnable task) {
         // The task ends with the scheduler, and failures go to the error handler.
-        ScheduledFuture<?> unused = scheduler.scheduleWithFixedDelay(task, interval);
+        ScheduledFuture<?> _ = scheduler.scheduleWithFixedDelay(task, interval);
     }
 
     /**

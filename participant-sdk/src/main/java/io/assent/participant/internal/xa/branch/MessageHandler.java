@@ -137,7 +137,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private void handle(Message key, Message message, CompletableFuture<Optional<Reply>> result) {
         // The branch may defer its reply until a running unit of work has ended. A callback handles the reply, so that
         // this thread does not wait for it.
-        CompletableFuture<Void> unused = deliver(message).thenAccept(reply -> {
+        CompletableFuture<Void> _ = deliver(message).thenAccept(reply -> {
             Optional<Reply> finalReply = reply.flatMap(ofBranch -> followUp(message, ofBranch));
             inProgress.remove(key);
             result.complete(finalReply);

@@ -32,7 +32,7 @@ final class ConnectionSubclass {
         if (type.isInstance(connection) || Modifier.isFinal(type.getModifiers())) {
             return connection;
         }
-        MethodInterceptor forward = (proxy, method, args, unused) -> {
+        MethodInterceptor forward = (proxy, method, args, _) -> {
             if (method.getName().equals("toString")) {
                 return connection.toString();
             }

@@ -87,6 +87,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     void released(BranchConnection handle) {
         Runnable action = onRelease;
         boolean closedByManager = handle == firstHandle(); // The transaction manager opens a unit's first handle.

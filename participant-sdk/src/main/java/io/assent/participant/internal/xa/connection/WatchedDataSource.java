@@ -175,6 +175,7 @@ public final class WatchedDataSource {
      * Returns whether the connection is that of this participant's running unit, or comes from this data source's pool
      * and has auto-commit off.
      */
+    @SuppressWarnings("ReferenceEquality")
     private boolean isOwnTransaction(Connection connection) {
         Owner own = owner;
         try {

@@ -221,7 +221,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
             return;
         }
         vote.pendingResponses++;
-        VoteQueue queue = queues.computeIfAbsent(target.acceptor(), unused -> new VoteQueue());
+        VoteQueue queue = queues.computeIfAbsent(target.acceptor(), _ -> new VoteQueue());
         queue.waiting.add(vote);
         if (queue.senders < MAX_CONCURRENT_REQUESTS) {
             queue.senders++;

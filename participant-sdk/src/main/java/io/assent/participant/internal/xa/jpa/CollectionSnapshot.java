@@ -41,6 +41,7 @@ record CollectionSnapshot(
      * @param isUntouched tests whether an entity's row has been neither updated nor deleted
      * @param isUnknown tests whether no session has loaded or saved an entity
      */
+    @SuppressWarnings("ReferenceEquality")
     boolean hasUnsavedChange(@Nullable Object current, Predicate<Object> isUntouched, Predicate<Object> isUnknown) {
         if (isClean(current, persister) || instance == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
             return false;
@@ -69,6 +70,7 @@ record CollectionSnapshot(
     }
 
     /** Returns whether an element has been added that no session has loaded or saved. */
+    @SuppressWarnings("ReferenceEquality")
     private static boolean hasUnsavedElement(List<Object> loaded, List<Object> current, Predicate<Object> isUnknown) {
         return current.stream()
                 .filter(isUnknown)

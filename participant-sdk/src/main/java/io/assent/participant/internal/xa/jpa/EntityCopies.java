@@ -63,6 +63,7 @@ final class EntityCopies {
         copies.computeIfPresent(managed, (key, copy) -> new Copy(copy.row(), copy.seenUpdates(), detached));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean isMergedFrom(Object managed, Object detached) {
         Copy copy = copies.get(managed);
         return copy != null && copy.mergedFrom() == detached;
@@ -131,6 +132,7 @@ final class EntityCopies {
     }
 
     /** Forgets the entities of a session factory. */
+    @SuppressWarnings("ReferenceEquality")
     void ignore(Object factory) {
         Set<Row> ignored = rows.entrySet().stream()
                 .filter(row -> row.getKey().factory() == factory)

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link SnapshotListeners} report each load, write and merge. The snapshots answer two questions. At a merge: would
  * the entity overwrite a newer state of its row? At the method's end: does an entity have an unsaved change?
  */
+@SuppressWarnings("ReferenceEquality")
 final class EntitySnapshots {
 
     /** Entities beyond this number are not watched, so that a batch job's memory stays bounded. */

@@ -40,6 +40,7 @@ public record InheritedFilters(UnitOfWorkTracker units) implements BeanPostProce
         return bean;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void copyTo(EntityManager created) {
         SessionImplementor source = SET_ASIDE.get();
         if (source == null) {

@@ -111,6 +111,7 @@ final class SnapshotListeners {
      * Rejects the merge if the detached entity would overwrite a newer state of its row, and otherwise records it as
      * saved. At this point, the merge has loaded the row's current state, which the next flush would replace.
      */
+    @SuppressWarnings("ReferenceEquality")
     private static void afterMerge(EntitySnapshots snapshots, MergeEvent event) {
         Object detached = Hibernate.unproxy(event.getOriginal());
         Object managed = Hibernate.unproxy(event.getResult());

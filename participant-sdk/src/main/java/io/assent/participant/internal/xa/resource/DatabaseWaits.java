@@ -129,7 +129,7 @@ public final class DatabaseWaits implements WaitSource {
                 .toList();
         List<Observation> observed = new ArrayList<>(lockWaits(remaining, waitsBySession));
         observed.addAll(connectionWaits(admission, stillOpen));
-        return observed;
+        return List.copyOf(observed);
     }
 
     /** Reports the branches that wait for a lock, and those that block a session outside this instance's branches. */

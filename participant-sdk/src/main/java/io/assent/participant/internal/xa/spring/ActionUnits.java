@@ -86,6 +86,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      * Forbids the units in other databases to roll back to their savepoints, because such a rollback would not undo the
      * action.
      */
+    @SuppressWarnings("ReferenceEquality")
     private void sealSavepointsOfOtherUnits(String action, WritingUnit writing) {
         for (UnitOfWork other : units.all()) {
             if (other.access() != writing.access()) {
@@ -116,7 +117,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
     private void inChangedUnitsStillBound(Function<WritingUnit, @Nullable Object> work) {
         for (UnitOfWork unit : changedUnitsStillBound()) {
             LiveBranch branch = unit.enterBranchIfNeeded();
-            Object unused = work.apply(describe(unit, branch));
+            Object _ = work.apply(describe(unit, branch));
         }
     }
 
@@ -128,7 +129,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         try (entered) {
             for (XaParticipant participant : participants) {
                 Optional<UnitOfWork> open = units.activeUnitOf(participant);
-                Object unused = open.isPresent()
+                Object _ = open.isPresent()
                         ? work.apply(enterWritingBranch(action, open))
                         : inNewUnit(action, participant, work);
             }

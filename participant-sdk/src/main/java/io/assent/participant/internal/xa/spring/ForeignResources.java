@@ -26,6 +26,7 @@ final class ForeignResources {
      * @param enclosingResources those that were bound before the transaction began, and so do not commit with it
      * @throws WorkOutsideBranchException for the first foreign resource
      */
+    @SuppressWarnings("ReferenceEquality")
     static void reject(PlatformTransactionManager manager, Collection<Object> enclosingResources) {
         Object keyOfManager =
                 manager instanceof ResourceTransactionManager resources ? resources.getResourceFactory() : null;

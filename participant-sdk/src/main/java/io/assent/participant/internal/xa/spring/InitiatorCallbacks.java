@@ -71,7 +71,7 @@ final class InitiatorCallbacks implements TransactionSynchronization {
         for (Relay relay : relays) {
             // thenAccept runs the callbacks on this thread if the status has arrived, and otherwise when it arrives. A
             // branch that has only read ends without learning the outcome, so the initiator's outcome applies.
-            var unused = relay.status()
+            var _ = relay.status()
                     .thenAccept(status -> run(relay.callbacks(), status == STATUS_UNKNOWN ? outcome : status));
         }
     }

@@ -20,6 +20,7 @@ record ThreadFacts(UnitOfWorkTracker units, PlatformTransactionManager manager, 
         implements Predicate<Fact> {
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean test(Fact fact) {
         TransactionContext context = TransactionContext.current();
         return switch (fact) {

@@ -28,7 +28,7 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
 
     @Override
     public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
-        ApplicationListener<?> unused = super.createApplicationListener(beanName, type, method); // For its checks.
+        ApplicationListener<?> _ = super.createApplicationListener(beanName, type, method); // For its checks.
         return new Listener(beanName, type, method, units);
     }
 

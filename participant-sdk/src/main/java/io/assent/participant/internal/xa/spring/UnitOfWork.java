@@ -117,7 +117,7 @@ final class UnitOfWork implements LiveBranch.Unit {
      * @throws io.assent.participant.BranchRefusedException if the branch rejects the work
      */
     void enter(boolean readOnly, Isolation isolation) {
-        TransactionId unused = context.id(); // Begins the transaction, or throws if it has ended.
+        TransactionId _ = context.id(); // Begins the transaction, or throws if it has ended.
         if (responseCommitted.getAsBoolean()) {
             member.recordRejection();
             throw ErrorMessages.illegalState(
@@ -221,13 +221,14 @@ final class UnitOfWork implements LiveBranch.Unit {
         return isSuspended() && !isResourceStillBound();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private boolean isResourceStillBound() {
         return boundResource == null ? access.isUsedByCurrentTransaction() : boundResource == resources.bound();
     }
 
     /** Makes a {@code LazyConnectionDataSourceProxy} fetch the connection of the unit's Spring transaction now. */
     void fetchConnection() {
-        boolean unused = access.isUsedByCurrentTransaction(); // Unwraps the connection, which a proxy must then fetch.
+        boolean _ = access.isUsedByCurrentTransaction(); // Unwraps the connection, which a proxy must then fetch.
     }
 
     /** Rejects a resource that would commit with the unit's Spring transaction, but outside the branch. */
@@ -269,6 +270,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Returns whether the given Spring transaction is the unit's own, rather than one inside it. */
+    @SuppressWarnings("ReferenceEquality")
     boolean runsAs(TransactionExecution transaction) {
         return execution == transaction;
     }

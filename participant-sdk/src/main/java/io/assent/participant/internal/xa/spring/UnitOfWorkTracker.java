@@ -242,7 +242,7 @@ public final class UnitOfWorkTracker {
         UnitOfWork unit = newUnit(participant, context, manager);
         // Begins the distributed transaction at the coordinator now. If that failed only at the first statement, a data
         // access library would wrap the exception.
-        TransactionId unused = context.id();
+        TransactionId _ = context.id();
         requireScope(context).addUnit(unit);
         return unit;
     }

@@ -88,6 +88,7 @@ public final class XaParticipant {
     }
 
     /** Returns whether this is the participant's transaction manager, or the target of its proxy. */
+    @SuppressWarnings("ReferenceEquality")
     boolean isManagedBy(PlatformTransactionManager candidate) {
         return manager()
                 .filter(bean -> bean == candidate || AopProxyUtils.getSingletonTarget(bean) == candidate)
@@ -150,7 +151,7 @@ public final class XaParticipant {
 
     /** Throws if this instance does not know its own URL yet, because a branch's member must contain that URL. */
     void requireEndpoint() {
-        String unused = identity.endpoint().get();
+        String _ = identity.endpoint().get();
     }
 
     /**

@@ -283,6 +283,7 @@ abstract class BranchContract {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void afterADeadlockABranchCommitsOnlyIfItsChangesSurvived_P10() throws SQLException {
         TransactionId one = transaction();
         TransactionId other = transaction();

@@ -88,7 +88,7 @@ abstract class StandbyContract {
 
     private void writeOnlyToThePrimary(Supplier<?> write) throws SQLException {
         replication.interrupt();
-        CompletableFuture<?> unused = blocked(write);
+        CompletableFuture<?> _ = blocked(write);
         replication.revealCommits();
     }
 

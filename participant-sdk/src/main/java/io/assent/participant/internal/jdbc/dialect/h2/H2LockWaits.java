@@ -47,6 +47,7 @@ final class H2LockWaits implements LockWaits {
      * monitor while it checks and interrupts the thread.
      */
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void wake(Connection connection, Thread thread) throws SQLException {
         if (!(connection.unwrap(JdbcConnection.class).getSession() instanceof SessionLocal session)) {
             return; // The session is in another process, and waits until its lock timeout.
