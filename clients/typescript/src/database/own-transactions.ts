@@ -60,8 +60,8 @@ export class OwnTransactions {
 
     private async begin(session: Session, isolation: string | undefined): Promise<void> {
         const earlier = this.latest;
-        let admitNext: () => void;
-        this.latest = new Promise((resolve) => (admitNext = resolve));
+        const { promise: ended, resolve: admitNext } = Promise.withResolvers<void>();
+        this.latest = ended;
         const end = () => {
             this.open = undefined;
             admitNext();

@@ -24,8 +24,8 @@ export class Deadline {
 
     /** Stops waiting for `work` at the deadline. The work itself continues. */
     async race<T>(work: T | PromiseLike<T>, error: () => Error): Promise<T> {
-        let stop!: () => void;
-        const expiry = new Promise<never>((_, reject) => (stop = () => reject(error())));
+        const { promise: expiry, reject } = Promise.withResolvers<never>();
+        const stop = () => reject(error());
         const timer = setTimeout(stop, this.left);
         this.waiting.add(stop);
         try {

@@ -13,8 +13,8 @@ export class Semaphore {
     async acquire(deadline: Deadline, error: () => Error): Promise<void> {
         if (this.permits > 0) return void this.permits--;
         if (this.queue.size >= this.maxWaiting) throw error();
-        let grant!: () => void;
-        const granted = new Promise<void>((resolve) => this.queue.add((grant = resolve)));
+        const { promise: granted, resolve: grant } = Promise.withResolvers<void>();
+        this.queue.add(grant);
         await deadline.race(granted, () => {
             this.queue.delete(grant);
             return error();
