@@ -2,13 +2,13 @@ import { appendFileSync, cpSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import license from "rollup-plugin-license";
 import { defineConfig } from "vitepress";
-import { diagramLicences, drawDiagrams } from "../src/diagrams";
-import { checkLinks } from "../src/link-check";
-import { markdownOptions } from "../src/markdown";
-import { sidebar } from "../src/navigation";
-import { writePages } from "../src/pages";
-import { Repository } from "../src/repository";
-import { search } from "../src/search";
+import { diagramLicences, drawDiagrams } from "../src/diagrams.ts";
+import { checkLinks } from "../src/link-check.ts";
+import { markdownOptions } from "../src/markdown.ts";
+import { sidebar } from "../src/navigation.ts";
+import { writePages } from "../src/pages.ts";
+import { Repository } from "../src/repository.ts";
+import { search } from "../src/search.ts";
 
 // The tests set SITE_REPOSITORY to build a manual of their own.
 const repository = new Repository(resolve(process.env.SITE_REPOSITORY ?? "../.."));

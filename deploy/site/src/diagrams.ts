@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import mermaid from "mermaid";
-import { tokensOf } from "./markdown";
+import { tokensOf } from "./markdown.ts";
 
 const THEMES = { light: "default", dark: "dark" } as const;
 type Scheme = keyof typeof THEMES;

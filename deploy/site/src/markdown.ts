@@ -1,8 +1,8 @@
 import { slug } from "github-slugger";
 import MarkdownIt, { type Token } from "markdown-it";
 import type { MarkdownEnv, MarkdownOptions, MarkdownRenderer } from "vitepress";
-import { type Repository, targetOf } from "./repository";
-import { labelCells } from "./tables";
+import { type Repository, targetOf } from "./repository.ts";
+import { labelCells } from "./tables.ts";
 
 const parser = new MarkdownIt({ html: true });
 

@@ -1,6 +1,6 @@
 import type { DefaultTheme } from "vitepress";
-import { tokensOf } from "./markdown";
-import { type Repository, targetOf } from "./repository";
+import { tokensOf } from "./markdown.ts";
+import { type Repository, targetOf } from "./repository.ts";
 
 const CONTENTS = "docs/README.md";
 

@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, extname, join, relative } from "node:path";
-import { tokensOf, withoutComments } from "./markdown";
-import { type Repository, targetOf } from "./repository";
+import { tokensOf, withoutComments } from "./markdown.ts";
+import { type Repository, targetOf } from "./repository.ts";
 
 const HIGHLIGHTED = new Set(["java", "js", "json", "properties", "py", "sh", "sql", "toml", "ts", "xml", "yaml"]);
 

@@ -9,7 +9,11 @@ const GENERATED_PAGES = "target/manual";
 
 /** The files from which the site is built. All paths are relative to the root. */
 export class Repository {
-    constructor(private readonly root: string) {}
+    private readonly root: string;
+
+    constructor(root: string) {
+        this.root = root;
+    }
 
     file(path: string): string {
         const generated = join(this.root, GENERATED_PAGES, path);
