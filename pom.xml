@@ -89,7 +89,8 @@
         <helm-java.version>0.0.21</helm-java.version>
         <jdbi.version>3.56.0</jdbi.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
-        <mybatis.version>3.6.0</mybatis.version>
+        <!-- MyBatis-Plus does not run on 3.6. -->
+        <mybatis.version>3.5.20</mybatis.version>
         <mybatis-plus.version>3.5.19</mybatis-plus.version>
         <mybatis-spring.version>4.1.0</mybatis-spring.version>
         <p6spy.version>3.9.1</p6spy.version>

@@ -27,7 +27,7 @@
         <dynamic-datasource.version>4.5.0</dynamic-datasource.version>
         <feign.version>13.17</feign.version>
         <jdbi.version>3.56.0</jdbi.version>
-        <mybatis.version>3.6.0</mybatis.version>
+        <mybatis.version>3.5.20</mybatis.version>
         <mybatis-plus.version>3.5.19</mybatis-plus.version>
         <p6spy.version>3.9.1</p6spy.version>
         <resilience4j.version>2.4.0</resilience4j.version>

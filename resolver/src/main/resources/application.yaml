@@ -40,8 +40,3 @@ assent:
     lookup:
       scan: 1s
       longest: 4s
-
-logging:
-  level:
-    # The driver warns about every SQL error, including expected ones such as a duplicate rollback.
-    org.mariadb.jdbc.message.server.ErrorPacket: error
