@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.http.HttpStatus;
@@ -259,9 +260,14 @@ class MistakenDisconnectIT {
         assertThat(service.post("/handled?" + handling).join().statusCode()).isEqualTo(status);
     }
 
-    /** Once Spring reports this exception itself, the SDK's resolver is no longer needed. */
+    /** Once every supported Spring reports and logs this exception itself, the SDK's resolver is no longer needed. */
     @Test
-    void aFailureOutsideTransactionsAndSagasIsLeftToSpring() {
-        assertThat(service.post("/fail/outside").join().statusCode()).isEqualTo(200);
+    void aFailureOutsideTransactionsAndSagasIsLeftToSpring(CapturedOutput output) {
+        int before = output.length();
+
+        int status = service.post("/fail/outside").join().statusCode();
+
+        assertThat(status).isEqualTo(SpringBootVersion.getVersion().startsWith("3.") ? 200 : 500);
+        assertThat(output.toString().substring(before)).doesNotContain("EOFException");
     }
 }

@@ -3,12 +3,15 @@ package io.assent.participant.internal.http;
 import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.LraHeaders;
+import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.Ordered;
@@ -22,8 +25,9 @@ import org.springframework.web.util.DisconnectedClientHelper;
  * Keeps Spring MVC from discarding the failure of a transaction or saga.
  *
  * <p>Spring assumes that the client has disconnected if an exception has a cause such as {@code EOFException}, or a
- * message such as "Broken pipe". It then logs nothing and leaves the response as it is, which means status 200. A
- * broken connection to a coordinator, a database or another service produces the same exceptions.
+ * message such as "Broken pipe". It then logs nothing. Before Spring Framework 7.1, it also leaves the response as it
+ * is, which means status 200. A broken connection to a coordinator, a database or another service produces the same
+ * exceptions.
  *
  * <p>This resolver offers such an exception to the resolvers after it, and so to the application's exception handlers.
  * If none of them produces a response, it throws the exception, which the servlet container logs and reports like any
@@ -35,6 +39,8 @@ import org.springframework.web.util.DisconnectedClientHelper;
  * @param beans the bean factory that has the other resolvers
  */
 public record MistakenDisconnectResolver(ListableBeanFactory beans) implements HandlerExceptionResolver, Ordered {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MistakenDisconnectResolver.class);
 
     /** Follows the resolvers that only observe exceptions, such as that of Spring Boot's error page. */
     @Override
@@ -53,6 +59,10 @@ public record MistakenDisconnectResolver(ListableBeanFactory beans) implements H
         boolean alreadyCommitted = response.isCommitted();
         ModelAndView view = delegate(request, response, handler, failure);
         if (view != null && !alreadyCommitted) {
+            // Since 7.1, Spring sets this attribute and sends status 500, but still logs nothing.
+            if (failure.equals(request.getAttribute(RequestDispatcher.ERROR_EXCEPTION))) {
+                LOG.error("A request failed because of a broken connection", failure);
+            }
             return view;
         }
         // An application's filter may catch the exception and pass it to Spring's resolver again. That resolver would
