@@ -423,8 +423,9 @@ it("runs the transactions of Kysely as savepoints", async (t) => {
     t.after(() => pool.end());
     const assent = alpha.assent(kysely(new Kysely({ dialect: new PostgresDialect({ pool }) }), pool));
     const [kept, undone] = [randomUUID(), randomUUID()];
+    const instance: Kysely<unknown> = assent.db;
     const add = (...ids: string[]) =>
-        assent.db
+        instance
             .transaction()
             .setIsolationLevel("serializable")
             .execute(async (db) => {

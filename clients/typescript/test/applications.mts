@@ -113,7 +113,7 @@ export const frameworks = {
         const router = new Router();
         router.post(
             "/branch/:id",
-            forKoa.branch(assent, (ctx) => branch(ctx["params"].id).then(empty), options),
+            forKoa.branch(assent, (ctx) => branch(ctx["params"].id!).then(empty), options),
         );
         router.post(
             "/route/:id",
