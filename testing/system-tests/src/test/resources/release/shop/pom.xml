@@ -16,6 +16,8 @@
 
     <properties>
         <java.version>25</java.version>
+        <!-- Later versions of H2 can lose part of a transaction in a crash. -->
+        <h2.version>2.4.240</h2.version>
     </properties>
 
     <dependencyManagement>
