@@ -143,6 +143,16 @@ class DamagedFilesTest {
         assertThat(SegmentFile.scanAll(groupIn(data).resolve("current"))).allMatch(SegmentFile::isIntact);
     }
 
+    /** Ratis keeps that copy only until it has applied the first entry that lists the members. */
+    @Test
+    void aNodeIgnoresRatisCopyOfTheInitialMembers() throws IOException {
+        Path data = copyOf(image);
+        Files.delete(groupIn(data).resolve("current/raft-meta.conf"));
+        Files.write(groupIn(data).resolve("current/raft-meta.bootstrap"), new byte[0]);
+
+        assertThat(start(data)).isNull();
+    }
+
     @Test
     void aNodeStopsIfItCannotPersistTheGroupMembership() throws IOException {
         Path data = copyOf(image);
