@@ -14,6 +14,8 @@
     <description>Completes and recovers the branches that thin clients prepare in a database.</description>
 
     <properties>
+        <!-- A release must include the sources of this driver, and those of 3.5.11 do not resolve. -->
+        <mariadb.version>3.5.10</mariadb.version>
         <release.skip.archive>false</release.skip.archive>
     </properties>
 

@@ -40,3 +40,8 @@ assent:
     lookup:
       scan: 1s
       longest: 4s
+
+logging:
+  level:
+    # The driver warns about every SQL error, including expected ones such as a duplicate rollback.
+    org.mariadb.jdbc.message.server.ErrorPacket: error
