@@ -72,6 +72,11 @@ public record Release(String commit) {
         return isEarly() || List.of("a4a63a82", "06db6ed1", "6bdd67f4").contains(commit);
     }
 
+    /** Returns whether a coordinator of this release can deliver COMMIT in its response to the commit request. */
+    boolean deliversCommitInResponse() {
+        return predecessors().stream().anyMatch(earlier -> earlier.commit.equals("6bdd67f4"));
+    }
+
     /** Returns the releases before this one. */
     List<Release> predecessors() {
         return all().stream().takeWhile(release -> !release.equals(this)).toList();

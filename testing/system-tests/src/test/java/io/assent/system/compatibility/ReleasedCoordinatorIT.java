@@ -5,7 +5,6 @@ import static com.github.tomakehurst.wiremock.client.WireMock.okJson;
 import static com.github.tomakehurst.wiremock.client.WireMock.post;
 import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import com.github.tomakehurst.wiremock.WireMockServer;
 import io.assent.launcher.Polling;
@@ -18,6 +17,7 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.message.ReplyBatch;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.Timeouts;
@@ -28,11 +28,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Tests that the current SDK works with the coordinator of each release, which may not know its newer requests. */
 @FullTierTest
@@ -63,12 +65,12 @@ class ReleasedCoordinatorIT {
             assertThat(PlainHttp.post(coordinator.url() + "/v1/leases", "{\"count\":2}")
                             .statusCode())
                     .isEqualTo(release.isEarly() ? 404 : 201);
-            assertLocalBranchReceivesARequest(client);
+            assertLocalBranchCommits(client, release);
         }
     }
 
-    /** No release delivers COMMIT in the response, so the client must fall back to an ordinary request. */
-    private static void assertLocalBranchReceivesARequest(RestCoordinatorClient client) {
+    /** If the release does not deliver COMMIT in the response, the client must fall back to an ordinary request. */
+    private static void assertLocalBranchCommits(RestCoordinatorClient client, Release release) {
         Deadline until = Deadline.in(TIMEOUT);
         TransactionId id = client.begin(new BeginRequest(null, TIMEOUT.toString(), "local", null, null), until);
         String ack = "{\"replies\":[{\"transaction\":\"" + id + "\",\"branch\":\"own\",\"type\":\"ACK\"}]}";
@@ -79,16 +81,21 @@ class ReleasedCoordinatorIT {
         try {
             String url = "http://127.0.0.1:" + endpoint.port() + "/";
             LocalParticipants local = new LocalParticipants();
-            local.add("own", url::equals, batch -> fail("The response has delivered " + batch));
+            AtomicBoolean deliveredInResponse = new AtomicBoolean();
+            local.add("own", url::equals, _ -> {
+                deliveredInResponse.set(true);
+                return JsonMapper.shared().readValue(ack, ReplyBatch.class);
+            });
             client.setLocalParticipants(local);
 
             assertThat(client.commit(id, List.of(Member.of("own", url).withVote(Vote.YES)), until)
                             .outcome())
                     .isEqualTo("COMMITTED");
             Polling.until(
-                    "the endpoint has acknowledged",
+                    "the branch has acknowledged",
                     Timeouts.CONDITION,
                     () -> client.get(id, Deadline.in(TIMEOUT)).state().equals("COMMITTED"));
+            assertThat(deliveredInResponse.get()).isEqualTo(release.deliversCommitInResponse());
         } finally {
             endpoint.stop();
         }
