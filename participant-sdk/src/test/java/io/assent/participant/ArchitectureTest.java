@@ -239,4 +239,12 @@ class ArchitectureTest {
             .resideInAnyPackage("org.springframework.boot.autoconfigure..", "io.assent.participant.autoconfigure..")
             .allowEmptyShould(true)
             .because("the SDK must be usable without auto-configuration");
+
+    @ArchTest
+    static final ArchRule NO_METHOD_REFERENCE_TO_DATA_BUFFER_UTILS = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .should()
+            .dependOnClassesThat()
+            .haveFullyQualifiedName("org.springframework.core.io.buffer.DataBuffers")
+            .because("Spring Boot 4.1 lacks that class, to which a reference to a method of DataBufferUtils binds");
 }

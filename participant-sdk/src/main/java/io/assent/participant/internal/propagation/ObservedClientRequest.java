@@ -28,7 +28,8 @@ final class ObservedClientRequest extends ClientHttpRequestDecorator {
         return Mono.<DataBuffer>from(body)
                 .defaultIfEmpty(bufferFactory().wrap(new byte[0]))
                 .flatMap(buffer -> send(copyOf(buffer), () -> super.writeWith(Mono.just(buffer))))
-                .doOnDiscard(DataBuffer.class, DataBufferUtils::release);
+                // A method reference would bind to the superclass DataBuffers, which Spring Boot 4.1 lacks.
+                .doOnDiscard(DataBuffer.class, buffer -> DataBufferUtils.release(buffer));
     }
 
     @Override
