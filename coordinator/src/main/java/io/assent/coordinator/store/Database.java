@@ -32,6 +32,9 @@ import org.rocksdb.WriteOptions;
  */
 final class Database implements AutoCloseable {
 
+    /** The format that earlier releases write. RocksDB's default rises with its releases, and snapshots share tables. */
+    private static final int TABLE_FORMAT = 6;
+
     private static final long MB = 1024 * 1024;
 
     /** The age at which files are compacted even without new writes, so that an idle store releases deleted rows. */
@@ -77,6 +80,7 @@ final class Database implements AutoCloseable {
     private Options options() {
         // Partitioned indexes and filters are loaded on demand into the cache, which therefore bounds the memory.
         BlockBasedTableConfig tables = new BlockBasedTableConfig()
+                .setFormatVersion(TABLE_FORMAT)
                 .setBlockCache(cache.acquire())
                 .setBlockSize(16 * 1024)
                 .setFilterPolicy(filter)
