@@ -21,7 +21,6 @@ import org.springframework.boot.http.converter.autoconfigure.ServerHttpMessageCo
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.converter.json.JacksonJsonHttpMessageConverter;
-import org.springframework.http.converter.yaml.JacksonYamlHttpMessageConverter;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
@@ -110,11 +109,8 @@ class RestJson {
                 .build();
     }
 
-    /** Spring MVC would also accept and produce YAML, without the strict rules, because springdoc depends on it. */
     @Bean
     ServerHttpMessageConvertersCustomizer strictRestJson() {
-        return builder -> builder.withJsonConverter(new JacksonJsonHttpMessageConverter(STRICT))
-                .configureMessageConvertersList(
-                        converters -> converters.removeIf(JacksonYamlHttpMessageConverter.class::isInstance));
+        return builder -> builder.withJsonConverter(new JacksonJsonHttpMessageConverter(STRICT));
     }
 }
