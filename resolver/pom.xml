@@ -14,8 +14,9 @@
     <description>Completes and recovers the branches that thin clients prepare in a database.</description>
 
     <properties>
-        <!-- A release must include the sources of this driver, and those of 3.5.11 do not resolve. -->
+        <!-- A release must include the sources of these drivers, and those of later versions do not resolve. -->
         <mariadb.version>3.5.10</mariadb.version>
+        <mysql.version>26.7.0</mysql.version>
         <release.skip.archive>false</release.skip.archive>
     </properties>
 
