@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
@@ -22,6 +23,7 @@ public final class YesVotingParticipant implements AutoCloseable {
     private final Set<String> commits = ConcurrentHashMap.newKeySet();
 
     private volatile boolean ignoresCommits;
+    private volatile Consumer<JsonNode> observer = message -> {};
 
     /** Starts a participant that receives messages at every path. Port 0 selects a free port. */
     public YesVotingParticipant(String address, int port) throws IOException {
@@ -44,6 +46,11 @@ public final class YesVotingParticipant implements AutoCloseable {
         ignoresCommits = ignores;
     }
 
+    /** Sets an action that receives each message before its reply is sent. */
+    public void observe(Consumer<JsonNode> action) {
+        observer = action;
+    }
+
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             ArrayNode messages = JSON.createArrayNode();
@@ -54,6 +61,7 @@ public final class YesVotingParticipant implements AutoCloseable {
                             !ignoresCommits || !message.path("type").asString().equals("COMMIT"))
                     .forEach(messages::add);
             for (JsonNode message : messages) {
+                observer.accept(message);
                 if (message.path("type").asString().equals("COMMIT")) {
                     commits.add(message.path("transaction").asString() + " "
                             + message.path("branch").asString());

@@ -194,6 +194,12 @@ public final class ChangingCluster implements AutoCloseable {
         assertThat(response.statusCode()).as(response.body()).isEqualTo(202);
     }
 
+    /** Asks one node to transfer the leadership of a group, without waiting for the result. */
+    void requestLeader(int group, String id) {
+        Thread.startVirtualThread(
+                () -> sendOnce("POST", "/v1/cluster/groups/" + group + "/leader", "{\"node\":\"" + id + "\"}"));
+    }
+
     void raiseVersion() {
         request("PATCH", "/v1/cluster", "{\"version\":" + ClusterVersion.LATEST + "}");
     }

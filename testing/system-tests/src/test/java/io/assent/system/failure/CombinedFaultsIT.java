@@ -1,16 +1,13 @@
 package io.assent.system.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.LocalCluster;
-import io.assent.launcher.ExtractedJar;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
-import io.assent.system.RequiredProgram;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import io.assent.system.failure.RandomFaults.Fault;
@@ -21,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -60,14 +56,12 @@ class CombinedFaultsIT {
     @Test
     @Timeout(value = 4, unit = TimeUnit.HOURS)
     void outcomesStayAtomicAndFinalAndResourcesStayLevel() throws IOException {
-        Optional<String> unavailableReason = Network.unavailableReason();
-        assumeTrue(unavailableReason.isEmpty(), () -> "No network to cut: " + unavailableReason.orElse(""));
-        new RequiredProgram("faketime", "faketime").assumeInstalled();
+        FaultyHosts.assumeAvailable();
         RunHistory history = new RunHistory(Path.of("target", "faults-" + SEED + ".history"));
         Files.deleteIfExists(history.file());
         history.announce("seed=" + SEED + " duration=" + DURATION + " logs=" + directory);
         try (FaultyHosts hosts = new FaultyHosts(directory);
-                ChangingCluster nodes = new ChangingCluster(directory, coordinator(hosts.network()), hosts::host)) {
+                ChangingCluster nodes = new ChangingCluster(directory, coordinator(hosts), hosts::host)) {
             hosts.mountDisks();
             List<String> initial = new ArrayList<>(nodes.listing("n1", "n2", "n3"));
             initial.add("--assent.cluster.groups=2");
@@ -137,24 +131,16 @@ class CombinedFaultsIT {
         });
     }
 
-    /** The network is local to this machine, so the open ports are not exposed. */
-    private static List<String> coordinator(Network network) {
-        String[] options = {
-            "-Dassent.security.open=true",
-            "-Dassent.raft.open=true",
-            "-Dassent.delivery.allowed-hosts=" + network.range(),
-            "-Dassent.lra.url=http://127.0.0.1:0/lra-coordinator", // The sagas use only the path of their URLs.
-            "-Dassent.lra.allowed-urls=http://" + network.localAddress() + ":*",
-            "-Dassent.log.retention=" + RETENTION,
-            "-Dassent.raft.snapshot.interval=38s",
-            "-Dassent.raft.segment.size=1MB",
-            "-Dassent.raft.space.low=64MB",
-            "-Dassent.raft.election.step-down-wait=5s",
-            "-Dassent.raft.election.timeout-min=1500ms",
-            "-Dassent.raft.election.timeout-max=3s"
-        };
-        String jar = System.getProperty("assent.faults.jar");
-        return (jar == null ? TestJars.coordinator() : new ExtractedJar(Path.of(jar), List.of())).program(options);
+    private static List<String> coordinator(FaultyHosts hosts) {
+        return hosts.coordinator(
+                "-Dassent.lra.url=http://127.0.0.1:0/lra-coordinator", // The sagas use only the path of their URLs.
+                "-Dassent.lra.allowed-urls=http://" + hosts.network().localAddress() + ":*",
+                "-Dassent.log.retention=" + RETENTION,
+                "-Dassent.raft.snapshot.interval=38s",
+                "-Dassent.raft.segment.size=1MB",
+                "-Dassent.raft.election.step-down-wait=5s",
+                "-Dassent.raft.election.timeout-min=1500ms",
+                "-Dassent.raft.election.timeout-max=3s");
     }
 
     private static List<String> bank(Network network) {

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  * namespace, as is the switch between them. The local machine gets one additional interface.
  *
  * <p>Hosts can be partitioned. Packets between them then go to an unused Ethernet address and are silently dropped.
- * This process still reaches every host.
+ * This process still reaches every host. A link can also be held in one direction, and its connections broken.
  *
  * <p>The names contain the ID of this process, so that the next run can find and remove what a killed run left behind.
  */
@@ -31,12 +32,16 @@ final class Network implements AutoCloseable {
     private static final String UNUSED_MAC_ADDRESS = "06:00:00:00:00:00";
     private static final int SUBNETS = 250;
 
+    /** The headers of IP and TCP, with the options of a connection request or one selective acknowledgement. */
+    private static final int MAX_ACKNOWLEDGEMENT_BYTES = 64;
+
     private final String namespacePrefix = PREFIX + ProcessHandle.current().pid() + "-";
     private final String hub = namespacePrefix + "hub";
     private final String uplink = "assent" + ProcessHandle.current().pid();
     private final String subnet;
     private final Map<String, String> addresses = new TreeMap<>();
     private final Set<Cut> cuts = new LinkedHashSet<>();
+    private final Set<Cut> held = new LinkedHashSet<>();
     private final Set<String> delayed = new LinkedHashSet<>();
     private final Thread shutdownHook = new Thread(this::remove);
 
@@ -146,6 +151,45 @@ final class Network implements AutoCloseable {
         cut(new Cut(from, to));
     }
 
+    /**
+     * Holds back the data that one host sends to another, until TCP retransmits it after a {@link #release}. Unlike with
+     * {@link #cutOneWay}, acknowledgements pass, so data keeps flowing in the other direction.
+     */
+    void hold(String from, String to) {
+        held.add(new Cut(from, to));
+        filter(to);
+    }
+
+    void release(String from, String to) {
+        held.remove(new Cut(from, to));
+        filter(to);
+    }
+
+    /** Replaces the rules of the receiving host. A sender would notice that its own rules drop a packet. */
+    private void filter(String receiver) {
+        String rules = held.stream()
+                .filter(link -> link.to().equals(receiver))
+                .map(link -> "add rule held input ip saddr " + address(link.from()) + " meta length > "
+                        + MAX_ACKNOWLEDGEMENT_BYTES + " drop;")
+                .collect(Collectors.joining());
+        execute(
+                receiver,
+                "nft",
+                "flush ruleset; table held { chain input { type filter hook input priority 0; }; };" + rules);
+    }
+
+    /** Resets every connection between two hosts, and discards the data that they have not delivered. */
+    void breakConnections(String one, String other) {
+        execute(one, "ss", "--kill", "--tcp", "dst", address(other));
+        execute(other, "ss", "--kill", "--tcp", "dst", address(one));
+    }
+
+    private void execute(String host, String... command) {
+        Command.of(Stream.concat(host(host).prefix().stream(), Stream.of(command))
+                        .toList())
+                .output();
+    }
+
     /** Limits the bandwidth of a host until {@link #heal} is called, so that its packets queue for up to a second. */
     void delay(String host) {
         delayed.add(host);
@@ -182,6 +226,7 @@ final class Network implements AutoCloseable {
         cuts.forEach(
                 cut -> ipInNamespace(namespacePrefix + cut.from(), "neigh", "del", address(cut.to()), "dev", "eth"));
         cuts.clear();
+        List.copyOf(held).forEach(link -> release(link.from(), link.to()));
         delayed.forEach(host -> queueing(host, "del dev eth root"));
         delayed.clear();
     }

@@ -10,6 +10,7 @@ import io.assent.launcher.Server;
 import io.assent.protocol.api.ClusterView;
 import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
+import io.assent.system.failure.FaultyHosts.Stall;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +35,11 @@ final class RandomFaults {
         PAUSE,
         PARTITION,
         ONE_WAY_PARTITION,
+        HELD_LINKS,
+        BROKEN_CONNECTIONS,
         DELAY,
+        STALLED_DISK,
+        LEADERSHIP_TRANSFER,
         WRONG_CLOCK,
         FULL_DISK,
         DAMAGED_FILE,
@@ -156,7 +161,20 @@ final class RandomFaults {
                 others.stream()
                         .filter(other -> random.nextBoolean())
                         .forEach(other -> hosts.network().cutOneWay(other, any.name()));
+            case HELD_LINKS ->
+                others.stream()
+                        .filter(other -> random.nextBoolean())
+                        .forEach(other -> hosts.network().hold(any.name(), other));
+            case BROKEN_CONNECTIONS -> others.forEach(other -> hosts.network().breakConnections(any.name(), other));
             case DELAY -> hosts.network().delay(any.name());
+            case STALLED_DISK -> {
+                hosts.stallDisk(node.name(), random.nextBoolean() ? Stall.LOGS : Stall.ALL);
+                return node.name();
+            }
+            case LEADERSHIP_TRANSFER -> {
+                nodes.requestLeader(random.nextInt(groups), node.name());
+                return node.name();
+            }
             case WRONG_CLOCK -> {
                 int days = random.nextBoolean() ? 2 : -2;
                 kill(node);
