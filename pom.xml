@@ -96,6 +96,8 @@
         <p6spy.version>3.9.1</p6spy.version>
         <picocli.version>4.7.7</picocli.version>
         <ratis.version>3.3.1</ratis.version>
+        <!-- The gRPC and Netty of Ratis. This release has fixes that the one of ratis.version lacks. -->
+        <ratis-thirdparty.version>1.1.2</ratis-thirdparty.version>
         <resilience4j.version>2.4.0</resilience4j.version>
         <rocksdb.version>11.14.0</rocksdb.version>
         <sa-token.version>1.44.0</sa-token.version>
@@ -213,6 +215,11 @@
                 <groupId>io.assent</groupId>
                 <artifactId>assent-demo-runner</artifactId>
                 <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.apache.ratis</groupId>
+                <artifactId>ratis-thirdparty-misc</artifactId>
+                <version>${ratis-thirdparty.version}</version>
             </dependency>
             <dependency>
                 <groupId>info.picocli</groupId>
