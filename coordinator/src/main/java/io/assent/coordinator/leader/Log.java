@@ -56,6 +56,14 @@ public interface Log {
         return appliedIndex();
     }
 
+    /**
+     * Returns whether the group commits, as far as this replica can tell: a leader has committed in the current term, and
+     * no work has been waiting for seconds since the last commit.
+     */
+    default boolean canCommit() {
+        return leadership().leader() != null;
+    }
+
     /** Returns why the latest attempt to write a snapshot failed, if it did. The log is not purged meanwhile. */
     default Optional<String> snapshotFailure() {
         return Optional.empty();

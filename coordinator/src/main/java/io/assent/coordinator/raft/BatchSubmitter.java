@@ -100,6 +100,11 @@ final class BatchSubmitter implements AutoCloseable {
         return pending.size();
     }
 
+    /** Returns the number of batches that have arrived, including the rejected ones. */
+    long count() {
+        return batchNumbers.get();
+    }
+
     Worker worker() {
         long number = submitting;
         return new Worker("log submitter", number, number != 0);

@@ -9,11 +9,14 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
@@ -54,6 +57,8 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private final StalenessEstimator freshness = new StalenessEstimator();
     private final LogNotifier notifier = new LogNotifier();
     private final DurableIndexes indexes;
+    private final RequestGate gate;
+    private final StallGuard stallGuard;
 
     private volatile @Nullable GroupFiles files;
     private volatile @Nullable ChangingReplica changing;
@@ -79,6 +84,8 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         this.node = node;
         this.membership = membership;
         this.indexes = new DurableIndexes(group.number());
+        this.gate = new RequestGate(indexes.watermark());
+        this.stallGuard = new StallGuard(this, membership);
         this.machine = new GroupStateMachine(group.number(), this, node.storeSettings());
         String number = Integer.toString(group.number());
         this.submitter = new BatchSubmitter(number, origin, limits.pendingBatches(), this, notifier::reportVerdict);
@@ -111,6 +118,14 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     GroupStateMachine machine() {
         return machine;
+    }
+
+    RequestGate gate() {
+        return gate;
+    }
+
+    StallGuard stallGuard() {
+        return stallGuard;
     }
 
     RaftServer.@Nullable Division division() {
@@ -174,6 +189,15 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         boolean followsLeader = current.getInfo().getLeaderId() != null
                 && applied.getTerm() == current.getInfo().getCurrentTerm();
         caughtUp = progress.sample(applied.getIndex(), committed, followsLeader);
+        stallGuard.check(current, appendedIndex, submitter.count());
+    }
+
+    @Override
+    public boolean canCommit() {
+        Leadership current = leadership();
+        return current.leader() != null
+                && machine.getLastAppliedTermIndex().getTerm() == current.term()
+                && !stallGuard.isStalled();
     }
 
     @Override
@@ -194,11 +218,20 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     }
 
     /** Closes the group in a server that keeps running, and optionally deletes its data. */
-    void remove(RaftServer server, boolean delete) throws IOException {
+    void remove(RaftServer server, boolean delete, Duration timeout) throws IOException {
         close();
         var request = GroupManagementRequest.newRemove(ClientId.randomId(), self, 0, id, false, false);
-        Optional<Throwable> failure =
-                RatisCall.failureOf(() -> server.groupManagementAsync(request)).join();
+        // Ratis closes the group on the calling thread, and can wait forever for one of its own.
+        Optional<Throwable> failure = RatisCall.failureOf(
+                        Thread.ofPlatform().name("assent-log-close").daemon()::start, () -> {
+                            stopCacheEviction();
+                            return server.groupManagementAsync(request);
+                        })
+                .completeOnTimeout(Optional.of(new TimeoutException()), timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        if (failure.filter(TimeoutException.class::isInstance).isPresent()) {
+            node.fail("Group " + group.number() + " has not closed within " + timeout + ". Restart the node.", null);
+        }
         if (failure.isPresent()) {
             throw new IOException("Failed to close group " + group.number(), failure.get());
         }
@@ -206,6 +239,14 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         closeFiles();
         if (delete) {
             FileSystemUtils.deleteRecursively(files().directory());
+        }
+    }
+
+    /** Must precede the close, in which Ratis waits for that thread while it holds the lock that the thread needs. */
+    void stopCacheEviction() {
+        RaftServer.Division current = division;
+        if (current != null) {
+            RatisInternals.stopCacheEviction(current.getRaftLog());
         }
     }
 
@@ -367,9 +408,9 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     }
 
     @Override
-    public void onMembersStored(long index) {
+    public void onMembersStored() {
         try {
-            files().membership().verify(index);
+            files().membership().sync();
         } catch (IOException e) {
             onLogFailed(e);
         }

@@ -119,8 +119,8 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
             return DataApi.DEFAULT;
         }
 
-        /** Called when Ratis has tried to store the entry at this index as the group's members. */
-        default void onMembersStored(long index) {}
+        /** Called when Ratis has stored the group's members. */
+        default void onMembersStored() {}
     }
 
     GroupStateMachine(int group, Hooks hooks, StoreSettings settings) {
@@ -160,7 +160,7 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        hooks.onMembersStored(index);
+        hooks.onMembersStored();
     }
 
     private void open(SnapshotStore opened) {

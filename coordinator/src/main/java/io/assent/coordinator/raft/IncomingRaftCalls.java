@@ -4,22 +4,16 @@ import io.assent.coordinator.raft.PeerCredentials.PeerTokens;
 import io.assent.protocol.state.ClusterNode;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.io.IOException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
-import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -48,7 +42,6 @@ final class IncomingRaftCalls implements ServerInterceptor {
     private final PeerCredentials credentials;
     private final LeaderCrashDetector crashDetector;
     private final EarlierReleaseProbe earlierReleases;
-    private final Map<Integer, Object> installLocks = new ConcurrentHashMap<>();
     private final Counter rejections;
     private volatile long nextLogAt = System.nanoTime();
 
@@ -87,23 +80,6 @@ final class IncomingRaftCalls implements ServerInterceptor {
                 ? applied
                 : Objects.requireNonNullElse(
                         Objects.requireNonNull(log.division()).getRaftLog().getTermIndex(recovered), applied);
-    }
-
-    /**
-     * Limits the commit index of a request that names no previous entry to the entries that it contains. Ratis would
-     * commit one more, although the request does not show that the follower's entry matches the leader's. A follower
-     * with another first entry, left by an unsuccessful first leader, could then never replace it and catch up.
-     */
-    private static AppendEntriesRequestProto withoutUnverifiedCommit(AppendEntriesRequestProto append) {
-        if (append.hasPreviousLog()) {
-            return append;
-        }
-        long lastSent = append.getEntriesCount() == 0
-                ? RaftLog.INVALID_LOG_INDEX
-                : append.getEntriesList().getLast().getIndex();
-        return append.toBuilder()
-                .setLeaderCommit(Math.min(append.getLeaderCommit(), lastSent))
-                .build();
     }
 
     /** Checks the credentials of a call once, and the identity in each of its messages. */
@@ -155,45 +131,15 @@ final class IncomingRaftCalls implements ServerInterceptor {
             }
             log.progress().leaderHasCommitted(message.commitIndex());
             switch (request) {
-                case AppendEntriesRequestProto append -> {
+                case AppendEntriesRequestProto _ -> {
                     replicated = log;
                     crashDetector.onAppend(log.group().number());
-                    deliver(withoutUnverifiedCommit(append));
+                    super.onMessage(request);
                 }
-                case InstallSnapshotRequestProto _ -> installChunk(request, log);
                 case RequestVoteRequestProto poll
                 when LeaderCrashDetector.isPoll(poll) ->
                     respond(crashDetector.answerPoll(poll, Objects.requireNonNull(log.division())));
                 default -> super.onMessage(request);
-            }
-        }
-
-        @SuppressWarnings("unchecked") // The call's requests are append requests.
-        private void deliver(AppendEntriesRequestProto append) {
-            super.onMessage((Q) append);
-        }
-
-        /**
-         * Ratis rewrites the file of the group's members for each chunk, without a lock. A chunk of an abandoned transfer,
-         * or the replay of the log, could write it at the same time and damage it.
-         */
-        private void installChunk(Q request, GroupLog log) {
-            while (log.appliedIndex() < log.commitIndex()) {
-                if (Context.current().isCancelled() || log.isClosed()) {
-                    close(Status.UNAVAILABLE.withDescription("The replica is replaying its log"));
-                    return;
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-            }
-            synchronized (installLocks.computeIfAbsent(log.group().number(), group -> new Object())) {
-                try {
-                    log.machine().snapshots().beforeChunk(((Message) request).getSerializedSize());
-                } catch (IOException e) {
-                    // A later sync could succeed although the data is lost, so the transfer must start again.
-                    close(Status.UNAVAILABLE.withDescription("Failed to sync the snapshot: " + e));
-                    return;
-                }
-                super.onMessage(request);
             }
         }
 

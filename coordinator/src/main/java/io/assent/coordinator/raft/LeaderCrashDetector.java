@@ -105,8 +105,11 @@ final class LeaderCrashDetector {
                 current.peer(ClusterNode.nodeOf(leader.toString()))
                         .filter(peer -> crashed.computeIfAbsent(peer, LeaderCrashDetector::refusesConnections))
                         .filter(peer -> majorityConfirms(division, leader))
-                        .ifPresent(peer ->
-                                startElection(division, leader, log.group().number()));
+                        .ifPresent(peer -> log.gate()
+                                .tryRun(
+                                        division.getRaftLog(),
+                                        () -> startElection(
+                                                division, leader, log.group().number())));
             }
         }
     }

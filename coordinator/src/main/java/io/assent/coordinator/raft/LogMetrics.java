@@ -37,6 +37,11 @@ final class LogMetrics {
                 .description("1 if this node leads the group and is ready, otherwise 0")
                 .tag("group", number)
                 .register(meters);
+        Gauge.builder("assent.log.stalled", log, own -> own.stallGuard().isStalled() ? 1 : 0)
+                .description(
+                        "1 if this replica has had work for three seconds in which nothing has committed, otherwise 0")
+                .tag("group", number)
+                .register(meters);
         Gauge.builder(
                         "assent.snapshot.failing",
                         log,

@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.statemachine.StateMachine;
@@ -30,8 +31,8 @@ final class LogWatermark implements StateMachine.DataApi {
 
     private @Nullable Watermark watermark;
     private volatile @Nullable SegmentDirectory segments;
-    private long nextIndex;
-    private int pendingTruncations;
+    private volatile long nextIndex;
+    private final AtomicInteger pendingTruncations = new AtomicInteger();
     /** The lowest index that a pending truncation removes. Entries from there on may still be queued for writing. */
     private long limit = Long.MAX_VALUE;
 
@@ -64,7 +65,7 @@ final class LogWatermark implements StateMachine.DataApi {
     @Override
     public synchronized CompletableFuture<Void> truncate(long firstIndex) {
         limit = Math.min(limit, firstIndex);
-        pendingTruncations++;
+        pendingTruncations.incrementAndGet();
         try {
             reset(Math.min(nextIndex, limit));
         } catch (IOException e) {
@@ -77,14 +78,33 @@ final class LogWatermark implements StateMachine.DataApi {
     }
 
     private synchronized void onTruncated() {
-        if (--pendingTruncations == 0) {
+        if (pendingTruncations.decrementAndGet() == 0) {
             limit = Long.MAX_VALUE;
         }
+        notifyAll();
     }
 
     private synchronized void raise(long next) throws IOException {
+        watermark().raise(Math.min(next, limit));
         nextIndex = Math.min(next, limit);
-        watermark().raise(nextIndex);
+        notifyAll();
+    }
+
+    /** Returns whether all entries below an index are on disk, and no truncation is pending. Never waits for the disk. */
+    boolean covers(long next) {
+        return pendingTruncations.get() == 0 && nextIndex >= next;
+    }
+
+    /** Waits for the next sync or the timeout, unless the watermark already {@linkplain #covers covers} the index. */
+    @SuppressWarnings("WaitNotInLoop") // The caller repeats its own checks.
+    synchronized void await(long next, long timeoutMillis) {
+        try {
+            if (!covers(next)) {
+                wait(timeoutMillis);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void reset(long next) throws IOException {

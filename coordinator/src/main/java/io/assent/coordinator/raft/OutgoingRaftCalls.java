@@ -2,11 +2,17 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.store.DamagedFileException;
 import java.security.MessageDigest;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -14,12 +20,24 @@ import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.MD5FileUtil;
+import org.jspecify.annotations.Nullable;
 
-/** Adds this node's credentials and identity to its Raft requests, and verifies the snapshot files that it sends. */
+/**
+ * Adds this node's credentials and identity to its Raft requests, verifies the snapshot files that it sends, and ends the
+ * streams that Ratis abandons.
+ */
 final class OutgoingRaftCalls implements ClientInterceptor {
+
+    /** A sender has one stream for entries and one for heartbeats. */
+    private static final int STREAMS_PER_SENDER = 2;
+
+    /** The latest streams of the sender that runs on this thread. */
+    private static final ThreadLocal<Deque<Call<?, ?>>> STREAMS = ThreadLocal.withInitial(ArrayDeque::new);
 
     private final PeerCredentials credentials;
     private final Map<Integer, GroupLog> groups;
@@ -36,7 +54,16 @@ final class OutgoingRaftCalls implements ClientInterceptor {
 
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        return new Call<>(next.newCall(method, options));
+        Call<Q, R> call = new Call<>(next.newCall(method, options));
+        if (method.equals(RaftServerProtocolServiceGrpc.getAppendEntriesMethod())) {
+            // If one stream fails, the sender opens two new ones, but leaves the other open.
+            Deque<Call<?, ?>> streams = STREAMS.get();
+            if (streams.size() == STREAMS_PER_SENDER) {
+                streams.remove().abandon();
+            }
+            streams.add(call);
+        }
+        return call;
     }
 
     /**
@@ -57,6 +84,8 @@ final class OutgoingRaftCalls implements ClientInterceptor {
     private final class Call<Q, R> extends SimpleForwardingClientCall<Q, R> {
 
         private final MessageDigest digest = MD5FileUtil.newMD5();
+        private volatile @Nullable GroupLog group;
+        private volatile boolean abandoned;
 
         Call(ClientCall<Q, R> call) {
             super(call);
@@ -65,7 +94,12 @@ final class OutgoingRaftCalls implements ClientInterceptor {
         @Override
         public void start(ClientCall.Listener<R> listener, Metadata headers) {
             headers.put(PeerCredentials.HEADER, credentials.ownTokens().toHeader());
-            super.start(listener, headers);
+            super.start(new Replies(listener), headers);
+        }
+
+        void abandon() {
+            abandoned = true;
+            cancel("The sender has replaced this stream", null);
         }
 
         @Override
@@ -75,6 +109,7 @@ final class OutgoingRaftCalls implements ClientInterceptor {
                     request instanceof InstallSnapshotRequestProto install ? takeChunks(install) : (Message) request;
             RaftMessage message = new RaftMessage(owned);
             GroupLog log = groups.get(message.group());
+            group = log;
             if (log != null && owned instanceof InstallSnapshotRequestProto install) {
                 install.getSnapshotChunk().getFileChunksList().forEach(chunk -> verify(chunk, log));
             }
@@ -89,6 +124,34 @@ final class OutgoingRaftCalls implements ClientInterceptor {
                 log.machine()
                         .onSnapshotDamaged(
                                 new DamagedFileException(chunk.getFilename(), "does not match its checksum"));
+            }
+        }
+
+        private final class Replies extends SimpleForwardingClientCallListener<R> {
+
+            Replies(ClientCall.Listener<R> ratis) {
+                super(ratis);
+            }
+
+            @Override
+            public void onMessage(R reply) {
+                GroupLog log = group;
+                if (log != null
+                        && reply instanceof InstallSnapshotReplyProto chunk
+                        && chunk.getResult() == InstallSnapshotResult.SUCCESS) {
+                    log.stallGuard().onChunkStored();
+                }
+                super.onMessage(reply);
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                // Ratis would deserialize this Java object without a filter. Other trailers describe the exception too.
+                trailers.discardAll(GrpcUtil.EXCEPTION_OBJECT_KEY);
+                // The end of an old stream would make the sender replace its current ones.
+                if (!abandoned) {
+                    super.onClose(status, trailers);
+                }
             }
         }
     }

@@ -41,7 +41,6 @@ import org.springframework.util.FileSystemUtils;
 public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
-    private static final long CHECK_INTERVAL_MILLIS = 100;
     private static final long CLEANUP_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private volatile Topology topology;
@@ -192,7 +191,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
             checkSpace();
             server = starter().run(directory, groups, incoming);
             directory.updateMarker(topology);
-            schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
+            schedule(this::checkGroups, Duration.ofMillis(CommitWatch.SAMPLE_INTERVAL_MILLIS));
             schedule(this::checkNode, properties.space().checkInterval());
             schedule(() -> groups.values().forEach(GroupLog::syncCommitRecord), Duration.ofSeconds(1));
             schedule(() -> crashDetector.checkWhenDue(groups.values()), Duration.ofMillis(1));
@@ -232,7 +231,10 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     /** Closes this node's replica of a group, and deletes its data unless the catalog still places it here. */
     public void remove(int group) throws IOException {
         GroupLog log = Objects.requireNonNull(groups.remove(group));
-        log.remove(Objects.requireNonNull(server), !log.group().nodes().contains(topology.self()));
+        log.remove(
+                Objects.requireNonNull(server),
+                !log.group().nodes().contains(topology.self()),
+                properties.closeTimeout());
         FileSystemUtils.deleteRecursively(storeSettings().directory().resolve(Integer.toString(group)));
     }
 
@@ -421,6 +423,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         }
         Thread closer = Thread.ofPlatform().name("assent-log-close").daemon().start(() -> {
             try {
+                groups.values().forEach(GroupLog::stopCacheEviction);
                 current.close();
             } catch (IOException e) {
                 LOG.warn("Failed to close the Raft server", e);

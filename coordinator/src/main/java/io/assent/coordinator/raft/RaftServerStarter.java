@@ -139,17 +139,21 @@ final class RaftServerStarter {
                         .machine())
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)
-                .setParameters(parameters(incoming))
+                .setParameters(parameters(groups, incoming))
                 .setThreadGroup(createThreadGroup())
                 .build();
         RatisSettings.configureDirectories(settings, directory.groupsDirectory(), directory.removedDirectory());
         return server;
     }
 
-    private Parameters parameters(IncomingRaftCalls incoming) {
+    private Parameters parameters(Map<Integer, GroupLog> groups, IncomingRaftCalls incoming) {
         Parameters parameters = new Parameters();
         credentials.tlsConfig().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls));
-        GrpcConfigKeys.Server.setServicesCustomizer(parameters, (server, types) -> server.intercept(incoming));
+        // The interceptor that is added last runs first.
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                parameters,
+                (server, types) ->
+                        server.intercept(new OrderedRaftCalls(groups)).intercept(incoming));
         return parameters;
     }
 

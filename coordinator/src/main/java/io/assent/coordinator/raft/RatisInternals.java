@@ -18,6 +18,7 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
 import org.springframework.util.ClassUtils;
@@ -32,6 +33,7 @@ final class RatisInternals {
     private static final Method START_AS_PEER =
             method(load("server.impl.RaftServerImpl"), "startAsPeer", RaftPeerRole.class);
     private static final Field LOG_STORAGE = field(SegmentedRaftLog.class, "storage", RaftStorage.class);
+    private static final Field CACHE_EVICTION = field(SegmentedRaftLog.class, "cacheEviction", AwaitToRun.class);
     private static final Field CLIENT_FACTORY = field(PeerProxyMap.class, "createProxy", CheckedFunction.class);
     private static final Field KNOWN_PEERS = field(PeerProxyMap.class, "peers", Map.class);
     private static final Field KNOWN_PEER = field(load("util.PeerProxyMap$PeerAndProxy"), "peer", RaftPeer.class);
@@ -53,6 +55,11 @@ final class RatisInternals {
     /** Replaces the storage through which a log persists the term and the vote. */
     static void replaceStorage(RaftLog log, RaftStorage storage) {
         ReflectionUtils.setField(LOG_STORAGE, log, storage);
+    }
+
+    /** Ends the thread that evicts a log's cache. The caller must not hold the log's lock. */
+    static void stopCacheEviction(RaftLog log) {
+        ((AwaitToRun) Objects.requireNonNull(ReflectionUtils.getField(CACHE_EVICTION, log))).close();
     }
 
     /** Adds an interceptor to every client that the server creates for a peer from now on. */

@@ -26,7 +26,7 @@ final class RatisSettings {
 
     /**
      * The size of a group's thread pools on a follower. A small pool cannot deadlock, because its tasks never wait for
-     * each other: they append to the log in sequence or acknowledge an append to the leader. The only long task is a
+     * each other: they acknowledge an append to the leader. The only long task is a
      * leadership transfer, which runs one at a time and has its own timeout.
      */
     private static final int THREADS = 4;
@@ -108,6 +108,9 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.setCorruptionPolicy(settings, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(settings, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(settings, false);
+        // Ratis would queue a follower's appends outside its log, where votes miss them. RequestGate queues them
+        // instead.
+        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
         // Ratis reads are not linearizable and are not used.
         RaftServerConfigKeys.Read.setOption(settings, RaftServerConfigKeys.Read.Option.DEFAULT);
         RaftServerConfigKeys.Read.setLeaderLeaseEnabled(settings, false);

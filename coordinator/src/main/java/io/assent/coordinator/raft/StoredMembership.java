@@ -165,16 +165,8 @@ record StoredMembership(Path directory) {
         }
     }
 
-    /**
-     * Verifies that Ratis has stored the entry that it has just applied.
-     *
-     * @throws IOException if the file holds no entry or an older one
-     */
-    void verify(long index) throws IOException {
-        LogEntryProto stored = read();
-        if (stored == null || stored.getIndex() < index) {
-            throw new IOException("Failed to write " + file());
-        }
-        DurableFiles.forceDirectory(directory); // Ratis renames the file without a sync.
+    /** Makes the file durable after Ratis has replaced it, which it does without syncing the directory. */
+    void sync() throws IOException {
+        DurableFiles.forceDirectory(directory);
     }
 }

@@ -14,6 +14,9 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 /**
  * Writes a replica's term and vote in place of Ratis, in the same format. Ratis renames its temporary file even if the
  * write has failed, so a full disk would leave an empty file, with which the replica could never restart.
+ *
+ * <p>An election persists its term without the division's monitor, and can arrive after the vote that has ended it. The
+ * file therefore never returns to an earlier term, and never loses the vote of its term.
  */
 final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
 
@@ -35,7 +38,7 @@ final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
      * @param onFailure stops the node, whose term is then ahead of its file, and frees the reserved disk space
      */
     static void install(RaftServer.Division division, Consumer<IOException> onFailure) throws IOException {
-        synchronized (division) { // Ratis holds this monitor while it persists a vote.
+        synchronized (division) { // Ratis holds this monitor while it persists a vote for another replica.
             RatisInternals.replaceStorage(division.getRaftLog(), new VoteStorage(division.getRaftStorage(), onFailure));
         }
     }
@@ -47,7 +50,7 @@ final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
 
     @Override
     public synchronized void persist(RaftStorageMetadata metadata) throws IOException {
-        if (metadata.equals(persisted)) {
+        if (!supersedes(metadata, persisted)) {
             return;
         }
         Path file = getStorageDir().getCurrentDir().toPath().resolve(FILE_NAME);
@@ -62,6 +65,12 @@ final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
             DurableFiles.write(file, text);
         }
         persisted = metadata;
+    }
+
+    private static boolean supersedes(RaftStorageMetadata next, RaftStorageMetadata current) {
+        return next.getTerm() == current.getTerm()
+                ? !next.equals(current) && !next.getVotedFor().toString().isEmpty()
+                : next.getTerm() > current.getTerm();
     }
 
     @Override

@@ -14,6 +14,12 @@
  *
  * <p>If an entry cannot be applied, the process terminates, so that no response is based on a state that skipped it.
  *
+ * <h2>Following</h2>
+ *
+ * <p>{@code OrderedRaftCalls} passes the requests of other replicas to Ratis through a {@code RequestGate}, one at a time
+ * and only while the log is on disk. Raft's safety depends on that. {@code StallGuard} deposes a leader that commits
+ * nothing.
+ *
  * <h2>Snapshots</h2>
  *
  * <p>{@code SnapshotWriter} writes the state in the background while commits continue. {@code SnapshotCleaner} then

@@ -32,6 +32,11 @@ final class CrashingLog implements Log {
     }
 
     @Override
+    public boolean canCommit() {
+        return log.canCommit();
+    }
+
+    @Override
     public Optional<String> snapshotFailure() {
         return log.snapshotFailure();
     }

@@ -29,6 +29,8 @@ class RaftNodePropertiesTest {
 
         assertThat(RaftServerConfigKeys.Log.unsafeFlushEnabled(settings)).isFalse();
         assertThat(RaftServerConfigKeys.Log.asyncFlushEnabled(settings)).isFalse();
+        assertThat(RaftServerConfigKeys.Log.appendEntriesComposeEnabled(settings))
+                .isFalse();
         assertThat(RaftServerConfigKeys.Log.corruptionPolicy(settings))
                 .isEqualTo(RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         assertThat(RaftServerConfigKeys.Read.leaderLeaseEnabled(settings)).isFalse();

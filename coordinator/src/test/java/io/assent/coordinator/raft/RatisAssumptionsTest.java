@@ -1,5 +1,6 @@
 package io.assent.coordinator.raft;
 
+import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.atLeastOnce;
 import static org.mockito.Mockito.clearInvocations;
@@ -15,18 +16,25 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.AwaitToRun;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.BeanUtils;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** Tests the assumptions in {@code docs/internals/ratis.md} that no test of a feature would reveal as broken. */
 @SystemTest
@@ -108,6 +116,51 @@ class RatisAssumptionsTest {
                             .getMetadata())
                     .isEqualTo(vote);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"40, n1", "41,"})
+    void aLateElectionDoesNotOverwriteAVote(long term, String votedFor) throws IOException {
+        try (ScriptedReplica replica = new ScriptedReplica(directory)) {
+            RaftStorageMetadata vote = RaftStorageMetadata.valueOf(41, RaftPeerId.valueOf("n2"));
+            replica.raftLog().persistMetadata(vote);
+
+            replica.raftLog().persistMetadata(RaftStorageMetadata.valueOf(term, RaftPeerId.getRaftPeerId(votedFor)));
+
+            assertThat(replica.raftLog().loadMetadata()).isEqualTo(vote);
+        }
+    }
+
+    /** The test holds the log's lock until Ratis's close and then its eviction would be waiting for it. */
+    @Test
+    void aReplicaClosesWhileItsCacheIsDueForEviction() throws Exception {
+        Map<String, String> settings = Map.of("segment.cached-size", "1B", "close-timeout", "1h");
+        try (LogCluster cluster = new LogCluster(directory, 1, 1, settings).startAll()) {
+            cluster.commit(0);
+            GroupLog replica = cluster.node(1).log(0);
+            SegmentedRaftLog log = (SegmentedRaftLog) replica.division().getRaftLog();
+            var lock = (ReentrantReadWriteLock) ReflectionTestUtils.getField(log, "lock");
+            var eviction = (AwaitToRun) ReflectionTestUtils.getField(log, "cacheEviction");
+            Thread evictor = (Thread) ((AtomicReference<?>) ReflectionTestUtils.getField(eviction, "daemon")).get();
+            CompletableFuture<?> closed;
+            try (var _ = log.readLock()) {
+                closed = CompletableFuture.runAsync(() -> cluster.kill(1));
+                eventually().until(() -> isClosing(lock));
+                eventually().until(() -> {
+                    eviction.signal();
+                    return !evictor.isAlive() || lock.hasQueuedThread(evictor);
+                });
+            }
+
+            assertThat(closed).succeedsWithin(LogCluster.MAX_WAIT);
+        }
+    }
+
+    private static boolean isClosing(ReentrantReadWriteLock lock) {
+        return Thread.getAllStackTraces().entrySet().stream()
+                .filter(thread -> lock.hasQueuedThread(thread.getKey()))
+                .flatMap(thread -> Stream.of(thread.getValue()))
+                .anyMatch(frame -> frame.getMethodName().equals("close"));
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Properties;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
@@ -30,8 +31,6 @@ class RatisPageTest {
     private static final Pattern NAME = Pattern.compile("`([^`]+)`");
     private static final Pattern REFLECTION =
             Pattern.compile("java\\.lang\\.reflect|ReflectionUtils|FieldAccessor|setAccessible");
-    private static final int CLASSES = 1;
-    private static final int TESTS = 3;
 
     @ParameterizedTest
     @ValueSource(strings = {"ratis-common", "ratis-grpc", "ratis-proto", "ratis-server"})
@@ -51,14 +50,14 @@ class RatisPageTest {
 
     @Test
     void everyRowNamesExistingClasses() throws IOException {
-        assertThat(namesIn(CLASSES))
+        assertThat(namesIn(List::getFirst))
                 .isNotEmpty()
                 .allSatisfy(name -> assertThat(SOURCES.resolve(name + ".java")).exists());
     }
 
     @Test
     void everyRowNamesExistingTests() throws Exception {
-        for (String name : namesIn(TESTS)) {
+        for (String name : namesIn(List::getLast)) {
             String[] parts = name.split("#", 2);
             Class<?> type = Class.forName(
                     getClass().getPackageName() + "." + parts[0],
@@ -84,12 +83,11 @@ class RatisPageTest {
         }
     }
 
-    /** Returns the names in a column of the table, and fails if a row has none. */
-    private static List<String> namesIn(int column) throws IOException {
+    /** Returns the names in a column of the tables, and fails if a row has none. */
+    private static List<String> namesIn(Function<List<String>, String> column) throws IOException {
         List<String> cells = Files.readAllLines(PAGE).stream()
-                .filter(line -> line.startsWith("|"))
-                .skip(2)
-                .map(row -> row.split("\\|", -1)[column])
+                .filter(line -> line.startsWith("| ") && !line.startsWith("| Classes") && !line.startsWith("| ---"))
+                .map(row -> column.apply(List.of(row.substring(1).split("\\|"))))
                 .toList();
         assertThat(cells).allSatisfy(cell -> assertThat(cell).containsPattern(NAME));
         return cells.stream()

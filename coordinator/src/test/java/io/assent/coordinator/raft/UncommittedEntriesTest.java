@@ -119,16 +119,18 @@ class UncommittedEntriesTest {
     void aLeaderElectedDuringAnUncommittedMembershipChangeUsesOnlyTheNewMemberList() throws IOException {
         start(Map.of());
         synchronized (log(1).logObserver()) {
-            var _ = changeMembers(peers(1, 2));
+            var _ = changeMembers(peers(2, 3));
             long joint = division(1).getRaftConf().getLogEntryIndex();
             until(() -> division(2).getRaftLog().getFlushIndex() >= joint);
             assertThat(division(2).getRaftConf().getPreviousPeers()).hasSize(3);
 
-            startElection(2);
-            until(() -> division(2).getRaftConf().getLogEntryIndex() > joint);
+            synchronized (log(2).logObserver()) {
+                startElection(2);
+                until(() -> division(2).getRaftConf().getLogEntryIndex() > joint);
 
-            assertThat(division(2).getRaftConf().getPreviousPeers()).isEmpty();
-            assertThat(division(2).getRaftLog().getLastCommittedIndex()).isLessThan(joint);
+                assertThat(division(2).getRaftConf().getPreviousPeers()).isEmpty();
+                assertThat(division(2).getRaftLog().getLastCommittedIndex()).isLessThan(joint);
+            }
         }
     }
 
