@@ -1,4 +1,4 @@
-/** Describes the groups that have no quorum, or could not elect a successor to their leader. */
+/** Describes the groups that have no quorum, commit nothing, or could not elect a successor to their leader. */
 
 import { h } from "./dom.js";
 
@@ -25,6 +25,12 @@ export function formatLostQuorum({ groups = [], failure }) {
   return affected.length > 0 ? `${subject} ${subject.startsWith("Groups") ? "have" : "has"} no quorum` : null;
 }
 
+/** Returns the headline for groups whose leader commits nothing, or null. */
+export function formatStall({ groups = [], failure }) {
+  const affected = failure ? [] : groups.filter(({ commits }) => commits === false);
+  return affected.length > 0 ? `${formatSubject(affected, groups)} cannot commit` : null;
+}
+
 /** Returns the headline for groups that could not elect a successor, or null. */
 export function formatBlockedFailover({ groups = [], failure }) {
   const affected = failure ? [] : groups.filter(isBlocked);
@@ -48,6 +54,13 @@ export function renderGroupNotices(cluster) {
         "Start the missing nodes, or repair the network. If a majority has lost its data, run ",
         h("code", {}, "assent backup create --allow-local"),
         " and restore that backup.",
+      ),
+    !formatLostQuorum(cluster) &&
+      formatStall(cluster) &&
+      h(
+        "p",
+        { class: "notice bad", "data-key": "stall" },
+        "A leader has work, but commits nothing. Check the disks of the coordinators, and the network between them.",
       ),
     findFailedConnections(cluster).map(({ from, to, detail }) =>
       h(

@@ -4,7 +4,13 @@ import { renderActivity } from "./activity.js";
 import { request, requestOptional } from "./api.js";
 import { formatAttention, formatCount, renderBadge, renderCauseAndRemedy, renderMissingData } from "./components.js";
 import { h } from "./dom.js";
-import { findFailedConnections, formatBlockedFailover, formatLostQuorum, renderGroupNotices } from "./group-health.js";
+import {
+  findFailedConnections,
+  formatBlockedFailover,
+  formatLostQuorum,
+  formatStall,
+  renderGroupNotices,
+} from "./group-health.js";
 import { formatDuration, now, renderInstant } from "./time.js";
 import { renderTransactionTable } from "./transaction-table.js";
 
@@ -117,7 +123,7 @@ export function getTitle(data, cluster) {
 }
 
 function formatOutage(cluster) {
-  return formatLostQuorum(cluster) ?? formatBlockedFailover(cluster);
+  return formatLostQuorum(cluster) ?? formatStall(cluster) ?? formatBlockedFailover(cluster);
 }
 
 /** A page that is not the last can be empty while sagas are held. */

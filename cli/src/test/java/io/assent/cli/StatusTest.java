@@ -177,6 +177,17 @@ class StatusTest {
                 });
     }
 
+    @Test
+    void isUnhealthyIfALeaderCommitsNothing() {
+        ClusterView view = Responses.cluster(node.url(), "LEADER", "FOLLOWER", "FOLLOWER");
+        var stalled =
+                new ClusterView.Group(0, null, "n1", 1, view.groups().getFirst().replicas(), 1, null, false);
+        node.respond(Responses.CLUSTER, 200, new ClusterView(view.nodes(), List.of(stalled), "accept"));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .contains("Group 0 has a leader, but commits nothing");
+    }
+
     private void failover(Failover failover) {
         ClusterView view = Responses.cluster(node.url(), "LEADER", "FOLLOWER", "FOLLOWER");
         node.respond(

@@ -32,6 +32,7 @@ class ConsoleFailoverIT {
                         const cluster = await response.json();
                         cluster.groups[0].failover = {state: 'BLOCKED', failedConnections: [
                             {from: 'n2', to: 'n3', cause: 'TLS', detail: 'The <b>certificate</b> has expired'}]};
+                        cluster.groups[0].commits &&= !window.stalled;
                         return Response.json(cluster);
                     }""");
             browser.awaitText("blocked");
@@ -42,6 +43,10 @@ class ConsoleFailoverIT {
             browser.awaitText("The cluster cannot fail over");
             assertThat(browser.text()).contains("n2 cannot open Raft connections to n3", "<b>certificate</b>");
             browser.saveScreenshots("overview-blocked");
+
+            browser.read("window.stalled = true");
+            browser.awaitText("The cluster cannot commit");
+            assertThat(browser.text()).contains("Check the disks of the coordinators");
 
             browser.read("window.fetch = originalFetch");
             nodes.stop(3);

@@ -19,6 +19,7 @@ final class FakeGroupLog implements Log {
     private final List<String> nodes;
     private final List<String> membershipRequests = new CopyOnWriteArrayList<>();
     private volatile Members members = new Members(new TreeSet<>(), null);
+    private volatile boolean stalled;
     private volatile boolean caughtUp = true;
 
     FakeGroupLog(FakeGroup group, String self, List<String> nodes) {
@@ -28,6 +29,7 @@ final class FakeGroupLog implements Log {
     }
 
     void reset() {
+        stalled = false;
         membershipRequests.clear();
         setMembers(null, "n1");
         caughtUp = true;
@@ -76,6 +78,15 @@ final class FakeGroupLog implements Log {
     @Override
     public Leadership leadership() {
         return group.leadership();
+    }
+
+    void stall() {
+        stalled = true;
+    }
+
+    @Override
+    public boolean canCommit() {
+        return Log.super.canCommit() && !stalled;
     }
 
     @Override

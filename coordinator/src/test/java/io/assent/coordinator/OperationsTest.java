@@ -1,6 +1,7 @@
 package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Observer;
 import io.assent.coordinator.leader.Transaction;
@@ -12,6 +13,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.state.LogRecord;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
@@ -53,6 +55,25 @@ class OperationsTest {
         group.loseLeader();
         assertThat(api.get("/actuator/health/cluster").expect(503).text("/status"))
                 .isEqualTo("DOWN");
+    }
+
+    @Test
+    void groupWhoseLeaderCommitsNothingIsReportedAsUnhealthy() {
+        awaitCommitsInClusterView("true");
+
+        group.log().stall();
+
+        awaitCommitsInClusterView("false");
+        assertThat(api.get("/actuator/health/cluster")
+                        .expect(503)
+                        .text("/components/groups/components/group-0/details/commits"))
+                .isEqualTo("false");
+    }
+
+    /** The view is cached for a second. */
+    private void awaitCommitsInClusterView(String expected) {
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> api.get("/v1/cluster").expect(200).text("/groups/0/commits"), expected::equals);
     }
 
     @Test

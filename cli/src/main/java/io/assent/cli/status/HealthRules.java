@@ -55,6 +55,9 @@ record HealthRules(long maxLag, Duration maxSkew) {
             return Optional.of("has no quorum. Start its nodes. If their data is lost, run \"assent backup"
                     + " create --allow-local\" and restore.");
         }
+        if (Boolean.FALSE.equals(group.commits())) {
+            return Optional.of("has a leader, but commits nothing. If this lasts, check the disks and the network.");
+        }
         ClusterView.Failover failover = group.failover();
         if (failover != null && failover.state().equals(ClusterView.Failover.BLOCKED)) {
             return Optional.of(

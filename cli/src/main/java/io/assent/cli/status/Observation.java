@@ -33,7 +33,8 @@ record Observation(ClusterView cluster, @Nullable LayoutView layout, Measurement
                 nodesOf(group, role -> true),
                 nodesOf(group, role -> !role.equals("UNKNOWN")),
                 measurements.bytes(group.id()).orElse(null),
-                group.failover());
+                group.failover(),
+                group.commits());
     }
 
     private static List<String> nodesOf(ClusterView.Group group, Predicate<String> role) {

@@ -58,7 +58,8 @@ record StatusReport(
             List<String> nodes,
             List<String> responding,
             @Nullable Long bytes,
-            ClusterView.@Nullable Failover failover) {
+            ClusterView.@Nullable Failover failover,
+            @Nullable Boolean commits) {
 
         /** Returns whether the group could elect a successor, as a cell of the table. */
         @Nullable

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,12 +67,25 @@ record ClusterViewMerger(List<ClusterView> all) {
                 .flatMap(view -> Stream.ofNullable(view.version()))
                 .max(Comparator.naturalOrder())
                 .orElse(null);
-        ClusterView.Failover failover = views.stream()
+        return new ClusterView.Group(
+                seen.id(),
+                incarnation,
+                leader,
+                term,
+                replicas(seen, leader),
+                version,
+                reportedInTerm(views, term, ClusterView.Group::failover),
+                reportedInTerm(views, term, ClusterView.Group::commits));
+    }
+
+    /** Returns a value that only a leader reports, or null if the leader of the term has not reported it. */
+    private static <T> @Nullable T reportedInTerm(
+            List<ClusterView.Group> views, long term, Function<ClusterView.Group, @Nullable T> value) {
+        return views.stream()
                 .filter(view -> view.term() == term)
-                .flatMap(view -> Stream.ofNullable(view.failover()))
+                .flatMap(view -> Stream.<T>ofNullable(value.apply(view)))
                 .findFirst()
                 .orElse(null);
-        return new ClusterView.Group(seen.id(), incarnation, leader, term, replicas(seen, leader), version, failover);
     }
 
     private List<ClusterView.Replica> replicas(ClusterView.Group seen, @Nullable String leader) {

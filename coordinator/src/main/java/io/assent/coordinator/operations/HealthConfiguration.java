@@ -69,15 +69,17 @@ class HealthConfiguration {
         return CompositeHealthContributor.fromMap(byNumber);
     }
 
-    /** Reports a group as UP if this node knows its leader, has disk space and can write snapshots. */
+    /** Reports a group as UP if it commits, and this node has disk space and can write snapshots. */
     private static Health of(Log log) {
         Log.Status status = log.status();
         Log.Leadership leadership = status.leadership();
         String leader = leadership.leader();
-        Health.Builder health = leader != null && status.accepting() ? Health.up() : Health.down();
+        boolean commits = log.canCommit();
+        Health.Builder health = commits && status.accepting() ? Health.up() : Health.down();
         log.snapshotFailure().ifPresent(failure -> health.down().withDetail("snapshotFailure", failure));
         return health.withDetail("leader", leader == null ? "(none)" : leader)
                 .withDetail("leads", leadership.ready())
+                .withDetail("commits", commits)
                 .withDetail("term", leadership.term())
                 .withDetail("appliedIndex", log.appliedIndex())
                 .withDetail("openTransactions", log.state().open().size())

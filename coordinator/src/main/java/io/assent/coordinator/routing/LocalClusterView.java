@@ -80,7 +80,11 @@ public final class LocalClusterView {
                 status.replicas().stream()
                         .map(r -> new ClusterView.Replica(r.node(), r.role().name(), r.lastIndex(), r.lag()))
                         .toList(),
-                log.get().state().version());
+                log.get().state().version(),
+                null,
+                layout.self().id().equals(status.leadership().leader())
+                        ? log.get().canCommit()
+                        : null);
     }
 
     /** Returns the transaction ID prefix for the group and incarnation, which participants can compare as a string. */

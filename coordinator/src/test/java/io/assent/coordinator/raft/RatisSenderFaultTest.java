@@ -68,7 +68,7 @@ class RatisSenderFaultTest {
     }
 
     /** Starts a server that keeps the leadership for eleven minutes without replies. */
-    private RaftServer start(RaftGroup group, RaftPeer self, long firstElectionMillis) throws IOException {
+    private RaftServer start(RaftGroup group, RaftPeer self, int firstElectionMillis) throws IOException {
         RaftProperties settings = new RaftProperties();
         RaftServerConfigKeys.setStorageDir(
                 settings, List.of(directory.resolve(self.getId().toString()).toFile()));

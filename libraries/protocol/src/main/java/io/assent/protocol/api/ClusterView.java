@@ -66,6 +66,8 @@ public record ClusterView(
      * @param replicas the group's replicas
      * @param version the cluster version whose formats the group uses; null if unknown
      * @param failover whether the group could elect a successor to its leader; null unless the leader has reported it
+     * @param commits whether the leader commits, which is false before its first commit and when work has waited for
+     *     three seconds without one; null unless the leader has reported it
      */
     public record Group(
             int id,
@@ -74,9 +76,10 @@ public record ClusterView(
             long term,
             List<Replica> replicas,
             @Nullable Integer version,
-            @Nullable Failover failover) {
+            @Nullable Failover failover,
+            @Nullable Boolean commits) {
 
-        /** Creates a group whose ability to fail over is unknown. */
+        /** Creates a group about which its leader has reported nothing. */
         public Group(
                 int id,
                 @Nullable String incarnation,
@@ -84,7 +87,7 @@ public record ClusterView(
                 long term,
                 List<Replica> replicas,
                 @Nullable Integer version) {
-            this(id, incarnation, leader, term, replicas, version, null);
+            this(id, incarnation, leader, term, replicas, version, null, null);
         }
 
         /** Creates a group whose cluster version is unknown. */
@@ -98,7 +101,7 @@ public record ClusterView(
          * @since 0.1.0
          */
         public Group withFailover(@Nullable Failover assessment) {
-            return new Group(id, incarnation, leader, term, replicas, version, assessment);
+            return new Group(id, incarnation, leader, term, replicas, version, assessment, commits);
         }
     }
 
