@@ -31,11 +31,15 @@ final class ForwardingTimeoutExtender implements BeanPostProcessor {
     private Forwarder extend(Forwarder real) {
         Answer<Object> withLongerTimeout = call -> {
             Duration timeout = call.getArgument(2);
-            return real.forward(call.getArgument(0), call.getArgument(1), enabled ? timeout.plusSeconds(30) : timeout);
+            return real.forward(
+                    call.getArgument(0),
+                    call.getArgument(1),
+                    enabled ? timeout.plusSeconds(30) : timeout,
+                    call.getArgument(3));
         };
         Forwarder extended = spy(real);
         try {
-            doAnswer(withLongerTimeout).when(extended).forward(any(), any(), any());
+            doAnswer(withLongerTimeout).when(extended).forward(any(), any(), any(), any());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

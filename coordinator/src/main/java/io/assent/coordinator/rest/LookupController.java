@@ -88,7 +88,7 @@ final class LookupController {
             for (String url : routing.possibleLeaders(group)) {
                 pending.removeIf(query -> !query.withOutcome(Status.PENDING).equals(outcomes.get(query)));
                 if (!pending.isEmpty() && !silent.contains(url)) {
-                    queryNode(url, pending, IncomingRequest.of(request))
+                    queryNode(group, url, pending, IncomingRequest.of(request))
                             .ifPresentOrElse(
                                     response -> {
                                         response.outcomes().forEach(item -> outcomes.put(queryOf(item), item));
@@ -159,12 +159,13 @@ final class LookupController {
     }
 
     /** Returns empty unless another node responds, with exactly the queried branches. */
-    private Optional<LookupAnswer> queryNode(String url, List<BranchQuery> queries, IncomingRequest request) {
+    private Optional<LookupAnswer> queryNode(
+            int group, String url, List<BranchQuery> queries, IncomingRequest request) {
         List<LookupRequest.@Nullable Item> items = new ArrayList<>();
         queries.forEach(query -> items.add(new LookupRequest.Item(query.transaction(), query.branch())));
         IncomingRequest rest = request.part(
                 ApiPaths.OUTCOMES_LOOKUP, null, () -> RestJson.STRICT.writeValueAsBytes(new LookupRequest(items)));
-        return routing.ask(url, rest, LEADER_TIMEOUT)
+        return routing.ask(group, url, rest, LEADER_TIMEOUT)
                 .filter(reply -> reply.getStatusCode().isSameCodeAs(HttpStatus.OK))
                 .flatMap(this::parse)
                 .filter(response ->

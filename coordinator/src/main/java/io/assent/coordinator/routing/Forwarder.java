@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,13 +86,15 @@ public final class Forwarder implements DisposableBean {
      *
      * @param url the base URL of the other node
      * @param timeout the timeout for the response, including its body
+     * @param givesUp called periodically while the request waits. The timeout ends early if it returns true
      * @return the response, except that 401 becomes 503, because this node has accepted the caller's credential
      * @throws IOException if no response arrived, a proxy responded instead, or the response exceeds the size limit.
      *     The request may or may not have taken effect
      * @throws RejectedRequestException if the limit on concurrent forwarded requests is reached
      */
-    public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
-        ResponseEntity<byte[]> response = forwardVerbatim(request, url, timeout);
+    public ResponseEntity<byte[]> forward(
+            IncomingRequest request, String url, Duration timeout, BooleanSupplier givesUp) throws IOException {
+        ResponseEntity<byte[]> response = forwardVerbatim(request, url, timeout, givesUp);
         int status = response.getStatusCode().value();
         if (status == HttpStatus.UNAUTHORIZED.value()) {
             return unavailable(request, url);
@@ -106,6 +109,11 @@ public final class Forwarder implements DisposableBean {
 
     /** Like {@link #forward}, but returns the response whatever its status. */
     ResponseEntity<byte[]> forwardVerbatim(IncomingRequest request, String url, Duration timeout) throws IOException {
+        return forwardVerbatim(request, url, timeout, () -> false);
+    }
+
+    private ResponseEntity<byte[]> forwardVerbatim(
+            IncomingRequest request, String url, Duration timeout, BooleanSupplier givesUp) throws IOException {
         if (!permits.tryAcquire()) {
             throw RejectedRequestException.of(
                     ProblemType.OVERLOADED,
@@ -114,8 +122,8 @@ public final class Forwarder implements DisposableBean {
                             + " leader.");
         }
         try {
-            return toResponseEntity(
-                    exchange(toHttpRequest(request, url), head -> new BoundedBody(MAX_RESPONSE_BYTES), timeout));
+            return toResponseEntity(exchange(
+                    toHttpRequest(request, url), head -> new BoundedBody(MAX_RESPONSE_BYTES), timeout, givesUp));
         } finally {
             permits.release();
         }
@@ -130,17 +138,18 @@ public final class Forwarder implements DisposableBean {
      */
     public Stream<String> follow(IncomingRequest request, String url) throws IOException {
         HttpResponse<Stream<String>> response =
-                exchange(toHttpRequest(request, url), BodyHandlers.ofLines(), STREAM_HEADERS_TIMEOUT);
+                exchange(toHttpRequest(request, url), BodyHandlers.ofLines(), STREAM_HEADERS_TIMEOUT, () -> false);
         return response.statusCode() == HttpStatus.OK.value()
                 ? response.body()
                 : response.body().limit(0);
     }
 
-    private <T> HttpResponse<T> exchange(HttpRequest request, HttpResponse.BodyHandler<T> body, Duration timeout)
+    private <T> HttpResponse<T> exchange(
+            HttpRequest request, HttpResponse.BodyHandler<T> body, Duration timeout, BooleanSupplier givesUp)
             throws IOException {
         HttpClient client = "https".equalsIgnoreCase(request.uri().getScheme()) ? secure : plain;
         try {
-            HttpResponse<T> response = TimedExchange.send(client, request, body, timeout);
+            HttpResponse<T> response = TimedExchange.send(client, request, body, timeout, givesUp);
             if (response.statusCode() == HttpStatus.UNAUTHORIZED.value()) {
                 warnOfRejection(request.uri());
             }

@@ -3,14 +3,15 @@ package io.assent.coordinator.routing;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.wire.ApiPaths;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +24,8 @@ import org.springframework.stereotype.Component;
  * Routes a request to the leader of a group. The request is handled locally if this node is the leader, and is
  * forwarded otherwise. A forwarded request is never forwarded again.
  *
- * <p>While there is no leader, the request is held and retried within the limits of {@link BoundedWait}.
+ * <p>While there is no leader, the request is held and retried within the limits of {@link BoundedWait}. A leader
+ * whose host is lost refuses nothing, so a forwarded request is also retried once another node leads the group.
  */
 @Component
 public final class LeaderRouting {
@@ -33,13 +35,19 @@ public final class LeaderRouting {
     /** How many redirects are followed without a pause: to the target of a slot move, and on to a key's home group. */
     private static final int MAX_REDIRECTS = 2;
 
+    /**
+     * The number of successive checks that must find another leader before a forwarded request is abandoned. A former
+     * leader that is still running responds meanwhile, as after a planned transfer.
+     */
+    private static final int CHECKS_BEFORE_ABANDONING = 3;
+
     private final ClusterLayout layout;
     private final HostedGroups groups;
     private final Forwarder forwarder;
     private final OwnUrl ownUrl;
     private final BoundedWait wait;
     private final Duration peerTimeout;
-    private final Map<Integer, String> hints = new ConcurrentHashMap<>();
+    private final LeaderHints hints;
 
     /** Handles a request locally when this node leads the group. */
     @FunctionalInterface
@@ -48,18 +56,21 @@ public final class LeaderRouting {
         Optional<ResponseEntity<?>> respond(Group group);
     }
 
+    // Justification for ParameterNumber: Spring injects the collaborators.
     LeaderRouting(
             ClusterLayout layout,
             HostedGroups groups,
             Forwarder forwarder,
             OwnUrl ownUrl,
             BoundedWait wait,
+            LeaderHints hints,
             ClusterProperties properties) {
         this.layout = layout;
         this.groups = groups;
         this.forwarder = forwarder;
         this.ownUrl = ownUrl;
         this.wait = wait;
+        this.hints = hints;
         this.peerTimeout = properties.peerTimeout();
     }
 
@@ -72,7 +83,7 @@ public final class LeaderRouting {
      */
     public ResponseEntity<?> atLeader(int group, IncomingRequest request, Duration maxWait, Here here) {
         Attempt attempt = new Attempt(group, request, maxWait, here);
-        return wait.until(attempt::run).orElseGet(attempt::giveUp);
+        return attempt.requireUnambiguous(wait.until(attempt::run).orElseGet(attempt::giveUp));
     }
 
     /**
@@ -83,7 +94,7 @@ public final class LeaderRouting {
      *     forwarded
      */
     public Optional<ResponseEntity<byte[]>> askLeader(int group, IncomingRequest request, Duration timeout) {
-        return leaderUrl(group).flatMap(url -> ask(url, request, timeout));
+        return leaderUrl(group).flatMap(url -> ask(group, url, request, timeout));
     }
 
     /** Returns the URLs at which to find the leader: its own if this node follows it, and otherwise those of all hosts. */
@@ -97,13 +108,13 @@ public final class LeaderRouting {
                 .toList();
     }
 
-    /** Forwards a request to another node once. Returns empty without a response, or if it has already been forwarded. */
-    public Optional<ResponseEntity<byte[]>> ask(String url, IncomingRequest request, Duration timeout) {
+    /** Forwards a request to a host of the group once. Returns empty without a response, or if it was already forwarded. */
+    public Optional<ResponseEntity<byte[]>> ask(int group, String url, IncomingRequest request, Duration timeout) {
         if (request.forwarded() || url.equals(ownUrl.get())) {
             return Optional.empty();
         }
         try {
-            return Optional.of(forwarder.forward(request, url, timeout));
+            return Optional.of(forwarder.forward(request, url, timeout, new OtherLeaderCheck(group, url)));
         } catch (IOException e) {
             LOG.debug("No response to a forwarded query: url={}", url, e);
             return Optional.empty();
@@ -124,7 +135,7 @@ public final class LeaderRouting {
     public Optional<String> leaderUrl(int group) {
         Optional<Group> hosted = groups.group(group);
         if (hosted.isEmpty()) {
-            return Optional.ofNullable(hints.get(group));
+            return hints.get(group);
         }
         String leader = hosted.get().leadership().leader();
         return layout.self().id().equals(leader) ? Optional.of(ownUrl.get()) : urlOf(leader);
@@ -134,6 +145,43 @@ public final class LeaderRouting {
         return layout.node(node).flatMap(known -> Optional.ofNullable(known.url()));
     }
 
+    /** Returns the local replica of a group, unless it is being added or removed and may know an outdated leader. */
+    private Optional<Group> followed(int group) {
+        return groups.group(group).filter(any -> !layout.isChangingHere(group));
+    }
+
+    /** Tells a request that waits for one node to give up, because another node leads the group. */
+    private final class OtherLeaderCheck implements BooleanSupplier {
+        private final int group;
+        private final String url;
+        private int checksWithOtherLeader;
+
+        OtherLeaderCheck(int group, String url) {
+            this.group = group;
+            this.url = url;
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            boolean otherLeads =
+                    currentLeader().filter(leader -> !leader.equals(url)).isPresent();
+            checksWithOtherLeader = otherLeads ? checksWithOtherLeader + 1 : 0;
+            return hasGivenUp();
+        }
+
+        boolean hasGivenUp() {
+            return checksWithOtherLeader >= CHECKS_BEFORE_ABANDONING;
+        }
+
+        private Optional<String> currentLeader() {
+            if (followed(group).isPresent()) {
+                return leaderUrl(group);
+            }
+            hints.refresh(group, url);
+            return hints.get(group);
+        }
+    }
+
     /** The routing state of one request across its retries. */
     private final class Attempt {
         private int group;
@@ -141,6 +189,7 @@ public final class LeaderRouting {
         private final Duration maxWait;
         private final Here here;
         private int nextReplica;
+        private boolean abandoned;
         private @Nullable ResponseEntity<?> lastUnavailable;
 
         Attempt(int group, IncomingRequest request, Duration maxWait, Here here) {
@@ -156,6 +205,24 @@ public final class LeaderRouting {
                 return lastUnavailable;
             }
             throw new NoLeaderException(group, leaderUrl(group).orElse(null));
+        }
+
+        /**
+         * Rejects a begin request that has found a transaction under its key after this node abandoned an attempt.
+         * That attempt may have begun it, so a client that took it for another caller's would wait for its timeout. A
+         * client that has repeated the request itself knows that it must abort the transaction.
+         */
+        ResponseEntity<?> requireUnambiguous(ResponseEntity<?> response) {
+            if (abandoned
+                    && request.target().endsWith(ApiPaths.TRANSACTIONS)
+                    && request.headers().containsKey(Headers.IDEMPOTENCY_KEY)
+                    && response.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
+                throw RejectedRequestException.of(
+                        ProblemType.NOT_READY,
+                        "The leader changed during the request, which may have begun the transaction. Retry the same"
+                                + " request after the Retry-After delay.");
+            }
+            return response;
         }
 
         private boolean isOther(Log.Leadership leadership) {
@@ -183,7 +250,7 @@ public final class LeaderRouting {
             if (led.isPresent()) {
                 return here.respond(led.get());
             }
-            Optional<Group> hosted = groups.group(group).filter(any -> !layout.isChangingHere(group));
+            Optional<Group> hosted = followed(group);
             if (request.forwarded()) {
                 // A forwarded request waits for this node to become the leader, and fails if another node leads.
                 if (hosted.isEmpty() || isOther(hosted.get().leadership())) {
@@ -204,42 +271,29 @@ public final class LeaderRouting {
          * turn.
          */
         private Optional<String> hintOrReplica() {
-            String hint = hints.get(group);
-            List<String> others = otherHosts();
-            if (hint != null && others.contains(hint)) {
-                return Optional.of(hint);
-            }
-            return others.isEmpty() ? Optional.empty() : Optional.of(others.get(nextReplica++ % others.size()));
-        }
-
-        private List<String> otherHosts() {
-            return layout.others(layout.groups().get(group).replicas());
+            List<String> others = hints.hostsOf(group);
+            return hints.get(group)
+                    .filter(others::contains)
+                    .or(() -> others.isEmpty()
+                            ? Optional.empty()
+                            : Optional.of(others.get(nextReplica++ % others.size())));
         }
 
         private Optional<ResponseEntity<?>> forward(String url) {
+            OtherLeaderCheck check = new OtherLeaderCheck(group, url);
             try {
-                ResponseEntity<byte[]> response = forwarder.forward(request, url, peerTimeout.plus(maxWait));
-                rememberLeader(response.getHeaders().getFirst(Headers.LEADER));
+                ResponseEntity<byte[]> response = forwarder.forward(request, url, peerTimeout.plus(maxWait), check);
+                hints.remember(group, response.getHeaders().getFirst(Headers.LEADER));
                 if (response.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE) && !isRedirect(response)) {
                     lastUnavailable = response;
                     return Optional.empty();
                 }
                 return Optional.of(response);
             } catch (IOException e) {
-                hints.remove(group);
+                abandoned |= check.hasGivenUp();
+                hints.forget(group, url);
                 LOG.debug("No response to a forwarded request: url={} group={}", url, group, e);
                 return Optional.empty();
-            }
-        }
-
-        /**
-         * Remembers the reported leader only if it hosts the group, because credentials will be sent to that URL.
-         */
-        private void rememberLeader(@Nullable String url) {
-            if (url != null && otherHosts().contains(url)) {
-                hints.put(group, url);
-            } else {
-                hints.remove(group);
             }
         }
     }

@@ -1,6 +1,8 @@
 package io.assent.coordinator.routing;
 
 import io.assent.coordinator.security.Credentials;
+import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.Headers;
 import io.assent.protocol.wire.ApiPaths;
 import io.assent.transport.BoundedBody;
 import io.assent.transport.ProxyPages;
@@ -97,6 +99,16 @@ public final class NodeClient implements DisposableBean {
     /** Queries whether a node is low on disk space. The future never fails, and yields empty without a response. */
     public CompletableFuture<Optional<Boolean>> hasLowDisk(String url) {
         return identity(url).thenApply(identity -> identity.map(NodeIdentity::hasLowDisk));
+    }
+
+    /** Queries a node's own view of the cluster. The future never fails, and yields empty without a response. */
+    CompletableFuture<Optional<ClusterView>> localView(String url) {
+        return send(url, ApiPaths.CLUSTER, HttpRequest.newBuilder().header(Headers.FORWARDED, "1"))
+                .thenApply(body -> Optional.of(JsonMapper.shared().readValue(body, ClusterView.class)))
+                .exceptionally(failure -> {
+                    LOG.debug("Failed to query a node's view of the cluster: url={}", url, failure);
+                    return Optional.empty();
+                });
     }
 
     /** Sends a GET request. The future fails if no successful response arrives in time. */

@@ -9,9 +9,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
 /** Sends a request with a timeout that also covers name resolution and the response body, unlike the client's own. */
 public final class TimedExchange {
+
+    /** The interval at which a request that is still waiting checks whether to give up. */
+    static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
     private TimedExchange() {}
 
@@ -25,6 +29,17 @@ public final class TimedExchange {
     public static <T> HttpResponse<T> send(
             HttpClient client, HttpRequest request, HttpResponse.BodyHandler<T> body, Duration timeout)
             throws ExecutionException, TimeoutException, InterruptedException {
+        return send(client, request, body, timeout, () -> false);
+    }
+
+    /** Also throws {@link TimeoutException} if {@code givesUp} returns true after a {@link #CHECK_INTERVAL}. */
+    static <T> HttpResponse<T> send(
+            HttpClient client,
+            HttpRequest request,
+            HttpResponse.BodyHandler<T> body,
+            Duration timeout,
+            BooleanSupplier givesUp)
+            throws ExecutionException, TimeoutException, InterruptedException {
         FutureTask<HttpResponse<T>> exchange = new FutureTask<>(() -> {
             try {
                 return client.send(request, body);
@@ -34,8 +49,18 @@ public final class TimedExchange {
             }
         });
         Thread.startVirtualThread(exchange);
+        long end = System.nanoTime() + timeout.toNanos();
         try {
-            return exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            while (true) {
+                try {
+                    return exchange.get(
+                            Math.min(end - System.nanoTime(), CHECK_INTERVAL.toNanos()), TimeUnit.NANOSECONDS);
+                } catch (TimeoutException e) {
+                    if (System.nanoTime() - end >= 0 || givesUp.getAsBoolean()) {
+                        throw e;
+                    }
+                }
+            }
         } finally {
             // An interrupted client closes the connection.
             exchange.cancel(true);

@@ -44,12 +44,12 @@ class ForwarderTest {
             String url = "http://127.0.0.1:" + peer.getLocalPort();
             // The client's first request is slow, and could time out before it reaches the peer.
             Future<?> warmedUp = threads.submit(() -> sendOneByteOfBody(peer, 1));
-            forwarder.forward(request, url, Duration.ofSeconds(30));
+            forwarder.forward(request, url, Duration.ofSeconds(30), () -> false);
             warmedUp.get();
             for (int attempt = 0; attempt < 2; attempt++) {
                 Future<?> connectionClosed = threads.submit(() -> sendOneByteOfBody(peer, 100));
 
-                assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofSeconds(1)))
+                assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofSeconds(1), () -> false))
                         .isInstanceOf(HttpTimeoutException.class);
 
                 connectionClosed.get();
@@ -78,7 +78,7 @@ class ForwarderTest {
         try {
             String url = HttpServers.urlOf(peer).toString();
 
-            assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1)))
+            assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1), () -> false))
                     .isInstanceOf(BoundedBody.TooLongException.class);
         } finally {
             forwarder.destroy();
@@ -122,12 +122,12 @@ class ForwarderTest {
             String url = HttpServers.urlOf(peer).toString();
             if (ours) {
                 assertThat(forwarder
-                                .forward(request, url, Duration.ofMinutes(1))
+                                .forward(request, url, Duration.ofMinutes(1), () -> false)
                                 .getStatusCode()
                                 .value())
                         .isEqualTo(status);
             } else {
-                assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1)))
+                assertThatThrownBy(() -> forwarder.forward(request, url, Duration.ofMinutes(1), () -> false))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("not from Assent");
             }
