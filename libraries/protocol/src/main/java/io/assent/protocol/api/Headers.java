@@ -9,7 +9,10 @@ public final class Headers {
      */
     public static final String IDEMPOTENCY_KEY = "Idempotency-Key";
 
-    /** Marks a request that one node has forwarded to another. Such a request is never forwarded again. */
+    /**
+     * Marks a request that one node has forwarded to another, or a client's probe of a node. Such a request is never
+     * forwarded again.
+     */
     public static final String FORWARDED = "Assent-Forwarded";
 
     /** On a request to a participant: an unbound {@link CoordinatorSignature} for each addressee, space-separated. */

@@ -43,7 +43,7 @@ final class BatchChannel {
     }
 
     private final CoordinatorHttp http;
-    private final URI url;
+    private final URI coordinator;
     private final BatchSupport support;
     private final BatchCollector collector = new BatchCollector();
     private final PendingAcknowledgements acknowledgements;
@@ -57,7 +57,7 @@ final class BatchChannel {
 
     BatchChannel(CoordinatorHttp http, URI coordinator, LongSupplier nanos) {
         this.http = http;
-        this.url = URI.create(coordinator + ApiPaths.BATCH);
+        this.coordinator = coordinator;
         this.support = new BatchSupport(nanos);
         this.acknowledgements = new PendingAcknowledgements(nanos);
         threads.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
@@ -127,7 +127,7 @@ final class BatchChannel {
     }
 
     private <T> T await(CompletableFuture<T> line, Deadline until) {
-        return CoordinatorHttp.await(line, until.left(), url.toString());
+        return CoordinatorHttp.await(line, until.left(), coordinator + ApiPaths.BATCH);
     }
 
     /** Queues a request for the next batch. */
@@ -199,14 +199,19 @@ final class BatchChannel {
                     acknowledged.isEmpty() ? null : acknowledged);
             byte[] json = WireJson.MAPPER.writeValueAsBytes(batch);
             long since = System.nanoTime();
-            CompletableFuture<?> body = http.post(url, json, head -> {
+            CompletableFuture<?> body = http.post(coordinator, ApiPaths.BATCH, json, head -> {
                 collector.recordRoundTrip(System.nanoTime() - since);
                 support.suspendIfUnsupported(head.statusCode(), requests);
                 return reader.forStatus(head.statusCode());
             });
             return () -> body.cancel(false);
         } catch (RuntimeException e) {
-            reader.end(e instanceof NoResponseException ? e.getCause() : e);
+            Throwable failure = e instanceof NoResponseException ? e.getCause() : e;
+            reader.end(failure);
+            if (http.observer().isLost(coordinator)) {
+                // Each further batch would wait until the node is found to be lost again.
+                new BatchReader(collector.withdrawAll()).end(failure);
+            }
             return () -> {}; // There is no connection to close.
         }
     }

@@ -127,6 +127,20 @@ final class BatchCollector {
         }
     }
 
+    /** Removes and returns all queued requests. */
+    List<PendingRequest> withdrawAll() {
+        lock.lock();
+        try {
+            List<PendingRequest> all = new ArrayList<>(urgent);
+            all.addAll(begins);
+            urgent.clear();
+            begins.clear();
+            return all;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /**
      * Waits briefly for the next batch to fill, and removes it from the queues, with begin requests last. If the result
      * is empty, the calling sender is no longer counted and must stop.

@@ -69,10 +69,12 @@ final class BatchSender {
         BatchChannel channel = channels.computeIfAbsent(coordinator, node -> new BatchChannel(http, node, nanos));
         String url = coordinator + item.path();
         try {
+            boolean concurrent = channel.collector().enter();
             // The channel returns empty if the request must be sent individually instead.
-            return channel.send(item, inline, channel.collector().enter(), singleHttp.requestTimeout())
+            return http.waitingFor(
+                            coordinator, () -> channel.send(item, inline, concurrent, singleHttp.requestTimeout()))
                     .map(response -> read(response, body.apply(response), url))
-                    .orElseGet(() -> singleHttp.send(HttpMethod.POST, URI.create(url), item.body(), type));
+                    .orElseGet(() -> singleHttp.send(HttpMethod.POST, coordinator, item.path(), item.body(), type));
         } finally {
             channel.collector().leave();
         }

@@ -17,6 +17,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the known coordinators, their availability, and the order in which a request tries them.
@@ -49,6 +50,7 @@ final class CoordinatorDirectory {
     private final List<URI> configured;
     private final Map<Integer, URI> leaders = new ConcurrentHashMap<>();
     private final Set<URI> unreachable = ConcurrentHashMap.newKeySet();
+    private final Set<URI> lost = ConcurrentHashMap.newKeySet();
     private final AtomicInteger rotation = new AtomicInteger();
     private volatile Set<URI> discovered = Set.of();
     private volatile Deadline nextRefresh = Deadline.in(Duration.ZERO);
@@ -77,7 +79,7 @@ final class CoordinatorDirectory {
 
     /**
      * Returns all coordinators: the group's last known leader, the configured ones in round-robin order, and the
-     * discovered ones. Unreachable ones other than the leader come last, because their connect timeouts could use up a
+     * discovered ones. Unreachable and lost ones other than the leader come last, because their timeouts could use up a
      * request's deadline.
      */
     List<URI> inOrder(int group) {
@@ -90,12 +92,17 @@ final class CoordinatorDirectory {
         order.addAll(configured.subList(first, configured.size()));
         order.addAll(configured.subList(0, first));
         order.addAll(discovered);
-        for (URI coordinator : unreachable) {
+        moveToEnd(unreachable, leader, order);
+        moveToEnd(lost, leader, order);
+        return new ArrayList<>(order);
+    }
+
+    private static void moveToEnd(Set<URI> coordinators, @Nullable URI leader, SequencedSet<URI> order) {
+        for (URI coordinator : coordinators) {
             if (!coordinator.equals(leader) && order.contains(coordinator)) {
-                order.addLast(coordinator); // Moves it to the end.
+                order.addLast(coordinator);
             }
         }
-        return new ArrayList<>(order);
     }
 
     /** Records a group's leader and returns true, or returns false if the URL is not that of a known coordinator. */
@@ -147,6 +154,21 @@ final class CoordinatorDirectory {
         }
     }
 
+    /** Records that a {@link NodeWatch} has found a coordinator to be lost, and returns whether that is new. */
+    boolean recordLost(URI coordinator) {
+        leaders.values().removeIf(coordinator::equals);
+        return lost.add(coordinator);
+    }
+
+    /** Records that a coordinator has responded, so that it is not lost. */
+    void recordResponding(URI coordinator) {
+        lost.remove(coordinator);
+    }
+
+    boolean isLost(URI coordinator) {
+        return lost.contains(coordinator);
+    }
+
     /** Records that a coordinator failed to respond for the group, so that it is no longer tried first as leader. */
     void forgetLeader(int group, URI coordinator) {
         leaders.remove(group, base(coordinator));
@@ -180,6 +202,7 @@ final class CoordinatorDirectory {
         discovered = Set.copyOf(others);
         leaders.values().removeIf(leader -> !isKnown(leader));
         unreachable.removeIf(coordinator -> !isKnown(coordinator));
+        lost.removeIf(coordinator -> !isKnown(coordinator));
         nextRefresh = Deadline.in(REFRESH_INTERVAL);
     }
 

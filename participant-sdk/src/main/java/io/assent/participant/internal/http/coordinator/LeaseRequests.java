@@ -8,7 +8,6 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LeaseRequest;
 import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.wire.ApiPaths;
-import java.net.URI;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +33,6 @@ record LeaseRequests(RequestRouter router, CoordinatorHttp http) implements IdLe
 
     private LeasedIds post(int group, String path, Object body, Deadline until) {
         return router.call(
-                group,
-                Limits.until(until),
-                node -> http.send(HttpMethod.POST, URI.create(node + path), body, LeasedIds.class));
+                group, Limits.until(until), node -> http.send(HttpMethod.POST, node, path, body, LeasedIds.class));
     }
 }

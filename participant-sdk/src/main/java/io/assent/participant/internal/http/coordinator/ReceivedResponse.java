@@ -48,7 +48,7 @@ record ReceivedResponse(HttpResponse<?> head, String body) {
     /**
      * Returns the status and the text of any response that a retry would not change, even of a rejection.
      *
-     * @param url the URL of the request, for the message of the exception
+     * @param url the URL of the node, for the message of the exception
      * @throws NoResponseException for a proxy's error page or a transient status
      */
     Response<TextRequests.Reply> readText(URI url) {

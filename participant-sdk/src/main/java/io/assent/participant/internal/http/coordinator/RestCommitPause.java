@@ -29,6 +29,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) implements CommitPause {
 
+    /** A pause, and the node that has begun it. */
+    private record Pause(URI node, String path) {}
+
     @Override
     public <T extends @Nullable Object> T during(Set<String> participants, Duration limit, Supplier<T> reads) {
         if (TransactionContext.current() != null || TransactionSynchronizationManager.isActualTransactionActive()) {
@@ -38,7 +41,7 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
         }
         long requested = System.nanoTime();
         // An empty set means all participants, which the request expresses as null.
-        URI pause = begin(
+        Pause pause = begin(
                 new PauseRequest(participants.isEmpty() ? null : new ArrayList<>(participants), limit.toString()));
         long confirmed = System.nanoTime();
         Supplier<String> advice = () -> PauseAdvice.forBrokenPause(
@@ -58,15 +61,13 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
         return result;
     }
 
-    /** Begins the pause, and returns its URL. */
-    private URI begin(PauseRequest request) {
+    private Pause begin(PauseRequest request) {
         List<String> errors = new ArrayList<>();
         for (URI node : coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP)) {
             try {
-                PauseView pause = http.send(
-                                HttpMethod.POST, URI.create(node + ApiPaths.PAUSES), request, PauseView.class)
+                PauseView pause = http.send(HttpMethod.POST, node, ApiPaths.PAUSES, request, PauseView.class)
                         .body();
-                return URI.create(node + Urls.expand(ApiPaths.PAUSE, pause.id()));
+                return new Pause(node, Urls.expand(ApiPaths.PAUSE, pause.id()));
             } catch (NoResponseException e) {
                 errors.add(String.valueOf(e.getMessage()));
             } catch (CoordinatorRefusedException e) {
@@ -88,11 +89,10 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
      * @param failureOfReads the exception that the reads have thrown, or null
      * @throws CommitPauseException without that proof. It has {@code failureOfReads} as a suppressed exception
      */
-    private void end(URI pause, String advice, @Nullable Throwable failureOfReads) {
+    private void end(Pause pause, String advice, @Nullable Throwable failureOfReads) {
         String error;
         try {
-            TextRequests.Reply reply =
-                    http.sendForText(HttpMethod.DELETE, pause, Map.of()).body();
+            TextRequests.Reply reply = requestEnd(pause);
             if (reply.status() == HttpStatus.NO_CONTENT.value()) {
                 return;
             }
@@ -107,5 +107,20 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
             broken.addSuppressed(failureOfReads);
         }
         throw broken;
+    }
+
+    /** Any node can end a pause. A repeated request cannot prove a pause that the first one has ended. */
+    private TextRequests.Reply requestEnd(Pause pause) {
+        try {
+            return http.sendForText(HttpMethod.DELETE, pause.node(), pause.path(), Map.of())
+                    .body();
+        } catch (NoResponseException e) {
+            if (!coordinators.isLost(pause.node())) {
+                throw e;
+            }
+            URI other = coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP).getFirst();
+            return http.sendForText(HttpMethod.DELETE, other, pause.path(), Map.of())
+                    .body();
+        }
     }
 }

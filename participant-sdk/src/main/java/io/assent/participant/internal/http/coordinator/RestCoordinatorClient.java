@@ -42,7 +42,7 @@ import org.springframework.http.HttpMethod;
 public final class RestCoordinatorClient implements CoordinatorClient {
 
     /**
-     * The timeout per coordinator for a report and for an enlistment. It is short because the caller of this service
+     * The timeout per coordinator for a report, a probe and an enlistment. It is short because the caller of this service
      * waits while a branch is enlisted.
      */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
@@ -85,17 +85,26 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 new CoordinatorHttp(security, connectTimeout, requestTimeout),
                 coordinators,
                 SHORT_TIMEOUT,
-                REFRESH_TIMEOUT);
+                REFRESH_TIMEOUT,
+                NodeWatches.INTERVAL);
     }
 
-    /** Creates a client with the given timeouts for enlistments and reports, and for refreshing the list of nodes. */
+    /**
+     * Creates a client with the given timeouts for enlistments, reports and probes and for refreshing the list of nodes, and
+     * with the interval at which it probes a silent node.
+     */
     RestCoordinatorClient(
-            CoordinatorHttp http, List<URI> coordinators, Duration shortTimeout, Duration refreshTimeout) {
+            CoordinatorHttp unwatched,
+            List<URI> coordinators,
+            Duration shortTimeout,
+            Duration refreshTimeout,
+            Duration probeInterval) {
         if (coordinators.isEmpty()) {
             throw new IllegalArgumentException("At least one coordinator URL is required");
         }
         this.coordinators = new CoordinatorDirectory(coordinators);
-        this.http = http;
+        this.http = unwatched.observedBy(
+                new NodeWatches(this.coordinators, unwatched.withTimeout(shortTimeout), probeInterval));
         this.shortTimeoutHttp = http.withTimeout(shortTimeout);
         this.batches = new BatchSender(http, System::nanoTime);
         this.discovery = new NodeDiscovery(this.coordinators, http.withTimeout(refreshTimeout));
@@ -174,7 +183,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         KeyedBegin begun = router.callOrThrowUnavailable(
                 "begin a transaction", CoordinatorDirectory.KEYED, Limits.whileReachable(until), node -> {
                     try {
-                        return http.begin(URI.create(node + ApiPaths.TRANSACTIONS), request, key);
+                        return http.begin(node, request, key);
                     } catch (NoResponseException e) {
                         boolean mayHaveBeenExecuted = !e.isUnreachable() && !e.isOverloaded();
                         if (mayHaveBeenExecuted) {
@@ -249,7 +258,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         for (URI node : coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP)) {
             try {
                 return shortTimeoutHttp
-                        .send(HttpMethod.POST, URI.create(node + path), report, responseType)
+                        .send(HttpMethod.POST, node, path, report, responseType)
                         .body();
             } catch (NoResponseException e) {
                 last = e;
@@ -277,8 +286,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 "look up outcomes",
                 ANY_GROUP,
                 Limits.until(until),
-                node -> http.send(
-                        HttpMethod.POST, URI.create(node + ApiPaths.OUTCOMES_LOOKUP), request, LookupAnswer.class));
+                node -> http.send(HttpMethod.POST, node, ApiPaths.OUTCOMES_LOOKUP, request, LookupAnswer.class));
     }
 
     @Override

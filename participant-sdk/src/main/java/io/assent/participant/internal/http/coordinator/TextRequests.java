@@ -3,7 +3,6 @@ package io.assent.participant.internal.http.coordinator;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.coordinator.CoordinatorRetry.Limits;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import org.springframework.http.HttpMethod;
@@ -46,7 +45,6 @@ public final class TextRequests {
         Deadline until = Deadline.in(timeout);
         Limits limits = request.essential() ? Limits.until(until) : Limits.whileReachable(until);
         return router.callForSaga(
-                limits,
-                node -> http.sendForText(request.method(), URI.create(node + request.target()), request.headers()));
+                limits, node -> http.sendForText(request.method(), node, request.target(), request.headers()));
     }
 }

@@ -23,6 +23,10 @@
  * OutcomeUnknownException} for a commit or an abort, and otherwise a {@code CoordinatorUnavailableException}. A {@code
  * CoordinatorRefusedException} is final. {@code OutcomeRequests} translates one that states the outcome of a transaction.
  *
+ * <p>A lost host refuses nothing, so a request to it would wait for its timeout. {@code NodeWatch} detects that case
+ * from the other nodes' views of the cluster. {@code NodeConnections} then closes the node's connections, and their
+ * requests are retried like any others without a response.
+ *
  * <h2>Saving requests</h2>
  *
  * <p>Each of these optimizations falls back to ordinary requests if a coordinator does not support it:

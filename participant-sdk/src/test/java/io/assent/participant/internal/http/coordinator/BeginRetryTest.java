@@ -97,7 +97,7 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
                         known,
                         0,
                         CoordinatorRetry.Limits.until(shortDeadline()),
-                        at -> http.send(HttpMethod.POST, at.resolve("/v1/transactions"), BEGIN, TransactionView.class)))
+                        at -> http.send(HttpMethod.POST, at, "/v1/transactions", BEGIN, TransactionView.class)))
                 .hasMessageContaining("429");
 
         assertThat(second.requests()).isEmpty();

@@ -26,7 +26,6 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.http.HttpMethod;
 import org.springframework.web.util.DisconnectedClientHelper;
 
 /** Tests how a single request to a coordinator waits for its response. */
@@ -76,9 +75,9 @@ class CoordinatorHttpTest extends InitiatorFixture {
             });
             Thread.startVirtualThread(untilClosed);
             CoordinatorHttp impatient = new CoordinatorHttp(ClientSecurity.of(null), TIMEOUT, Duration.ofSeconds(3));
-            URI url = URI.create("http://127.0.0.1:" + server.getLocalPort() + "/v1/cluster");
+            URI url = URI.create("http://127.0.0.1:" + server.getLocalPort());
 
-            assertThatThrownBy(() -> impatient.send(HttpMethod.GET, url, null, ClusterView.class))
+            assertThatThrownBy(() -> impatient.get(url, "/v1/cluster", ClusterView.class))
                     .isInstanceOf(NoResponseException.class)
                     .hasMessageContaining("timed out");
 

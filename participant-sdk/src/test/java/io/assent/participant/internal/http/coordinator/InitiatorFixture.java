@@ -19,7 +19,7 @@ import org.springframework.web.client.RestClient;
 /** Provides an initiator without a Spring context, one stub coordinator and two stub services. */
 public abstract class InitiatorFixture {
 
-    /** The timeout of transactions, connections and requests. No passing test reaches it. */
+    /** The timeout of transactions, connections and requests, and the interval of probes. No passing test reaches it. */
     public static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     public static final String A = "\"bank-a\";endpoint=\"http://127.0.0.1:1/a\"";
@@ -40,7 +40,11 @@ public abstract class InitiatorFixture {
 
     public static RestCoordinatorClient client(List<URI> coordinators) {
         return new RestCoordinatorClient(
-                new CoordinatorHttp(ClientSecurity.of(null), TIMEOUT, TIMEOUT), coordinators, TIMEOUT, TIMEOUT);
+                new CoordinatorHttp(ClientSecurity.of(null), TIMEOUT, TIMEOUT),
+                coordinators,
+                TIMEOUT,
+                TIMEOUT,
+                TIMEOUT);
     }
 
     public static JdkClientHttpRequestFactory requestFactory(Duration readTimeout) {
