@@ -16,6 +16,8 @@ from typing import Any, Protocol, cast
 import anyio
 import httpx
 
+from ._connections import AsyncConnections, BlockingConnections, Connections
+
 # Idle connections expire before the five seconds after which uvicorn and Node.js close them.
 _LIMITS = httpx.Limits(max_connections=1000, max_keepalive_connections=64, keepalive_expiry=1.5)
 _default_tls = functools.cache(httpx.create_ssl_context)
@@ -47,8 +49,8 @@ async def uninterrupted[T](steps: Coroutine[Any, Any, T]) -> T:
 
 
 class Runtime(Protocol):
-    async def send(self, request: httpx.Request) -> httpx.Response:
-        """Sends a request and reads the whole response."""
+    def connections(self, node: str) -> Connections:
+        """Returns the connections of this process or event loop to the coordinator with this URL."""
 
     async def sleep(self, seconds: float) -> None: ...
 
@@ -58,24 +60,27 @@ class Runtime(Protocol):
     def spawn(self, steps: Coroutine[Any, Any, None]) -> None:
         """Runs a coroutine in the background, without the caller's context."""
 
+    def call_later(self, seconds: float, function: Callable[[], None]) -> None:
+        """Calls a function in the background after a delay, without the caller's context."""
+
 
 class BlockingRuntime:
-    """Has one HTTP transport for each process, because forked workers must not share sockets."""
+    """Has its own HTTP transports in each process, because forked workers must not share sockets.
+
+    Each coordinator has a separate one, so that closing its connections ends no other request.
+    """
 
     def __init__(self, create: Callable[[], httpx.BaseTransport] | None) -> None:
         self._create = create or (lambda: httpx.HTTPTransport(verify=_default_tls(), limits=_LIMITS))
         self._transports: dict[int, httpx.BaseTransport] = {}
+        self._connections: dict[tuple[int, str], BlockingConnections] = {}
 
     def transport(self) -> httpx.BaseTransport:
         return self._transports.get(os.getpid()) or self._transports.setdefault(os.getpid(), self._create())
 
-    async def send(self, request: httpx.Request) -> httpx.Response:
-        response = self.transport().handle_request(request)
-        try:
-            response.read()
-        finally:
-            response.close()
-        return response
+    def connections(self, node: str) -> Connections:
+        key = os.getpid(), node
+        return self._connections.get(key) or self._connections.setdefault(key, BlockingConnections(self._create()))
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
@@ -86,9 +91,17 @@ class BlockingRuntime:
     def spawn(self, steps: Coroutine[Any, Any, None]) -> None:
         threading.Thread(target=contextvars.Context().run, args=(run_blocking, steps), daemon=True).start()
 
+    def call_later(self, seconds: float, function: Callable[[], None]) -> None:
+        timer = threading.Timer(seconds, contextvars.Context().run, [function])
+        timer.daemon = True
+        timer.start()
+
     def close(self) -> None:
         if transport := self._transports.pop(os.getpid(), None):
             transport.close()
+        for key in list(self._connections):
+            if key[0] == os.getpid() and (connections := self._connections.pop(key, None)):
+                connections.transport.close()
 
 
 class AsyncRuntime:
@@ -97,6 +110,7 @@ class AsyncRuntime:
     def __init__(self, create: Callable[[], httpx.AsyncBaseTransport] | None) -> None:
         self._create = create or (lambda: httpx.AsyncHTTPTransport(verify=_default_tls(), limits=_LIMITS))
         self._transports: dict[asyncio.AbstractEventLoop, httpx.AsyncBaseTransport] = {}
+        self._connections: dict[asyncio.AbstractEventLoop, dict[str, AsyncConnections]] = {}
         self._tasks: set[asyncio.Task[None]] = set()
 
     def transport(self) -> httpx.AsyncBaseTransport:
@@ -105,16 +119,13 @@ class AsyncRuntime:
             for other in list(self._transports):
                 if other.is_closed():
                     self._transports.pop(other, None)
+                    self._connections.pop(other, None)
             self._transports[loop] = self._create()
         return self._transports[loop]
 
-    async def send(self, request: httpx.Request) -> httpx.Response:
-        response = await self.transport().handle_async_request(request)
-        try:
-            await response.aread()
-        finally:
-            await response.aclose()
-        return response
+    def connections(self, node: str) -> Connections:
+        by_node = self._connections.setdefault(asyncio.get_running_loop(), {})
+        return by_node.get(node) or by_node.setdefault(node, AsyncConnections(self.transport()))
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
@@ -126,6 +137,10 @@ class AsyncRuntime:
         self._tasks.add(task := asyncio.create_task(steps, context=contextvars.Context()))
         task.add_done_callback(self._tasks.discard)
 
+    def call_later(self, seconds: float, function: Callable[[], None]) -> None:
+        asyncio.get_running_loop().call_later(seconds, function, context=contextvars.Context())
+
     async def close(self) -> None:
+        self._connections.pop(asyncio.get_running_loop(), None)
         if transport := self._transports.pop(asyncio.get_running_loop(), None):
             await transport.aclose()

@@ -7,10 +7,12 @@ import {
     UsageError,
 } from "../api/errors.js";
 import { type AssentOptions, baseUrl } from "../api/options.js";
-import type { Deadline } from "../support/deadline.js";
+import { Deadline } from "../support/deadline.js";
+import { type ClusterView, NodeWatch } from "./node-watch.js";
 
 /** Longer than the 3 seconds for which a node holds a request during an election. */
 const ATTEMPT_TIMEOUT = 4000;
+const PROBE_TIMEOUT = 2000;
 const PROBLEM_TYPE = /^(?:urn:assent:problem:|about:blank$)/;
 /** A successful response of the REST API has one of these. */
 const RESULT_FIELDS = ["state", "outcome", "outcomes", "keys"];
@@ -64,6 +66,7 @@ export type CoordinatorClient = Pick<Coordinators, "post">;
 /** Sends requests to the cluster. It follows the leader only among the configured URLs, which receive the secret. */
 export class Coordinators {
     private readonly urls: string[];
+    private readonly watches = new Map<string, NodeWatch>();
     private preferred = 0;
     private readonly secretSource: () => string | undefined | Promise<string>;
 
@@ -72,6 +75,10 @@ export class Coordinators {
         if (!urls?.length) throw new UsageError("coordinators is missing. Give the base URL of each coordinator.");
         this.urls = urls.map((url) => baseUrl("coordinators", url));
         this.secretSource = typeof secret === "function" ? secret : () => secret;
+        for (const url of this.urls) {
+            const others = this.urls.filter((other) => other !== url);
+            this.watches.set(url, new NodeWatch(url, others, (node) => this.probe(node)));
+        }
     }
 
     /** Posts to a path under `/v1/transactions`. */
@@ -95,14 +102,14 @@ export class Coordinators {
         let index = this.preferred;
         for (let attempt = 1; deadline.left > 0; attempt++) {
             const url = this.urls[index]!;
-            const secret = await this.secret(deadline);
-            const headers = { ...exchange.headers, ...(secret && { authorization: `Bearer ${secret}` }) };
+            const headers = { ...exchange.headers, ...(await this.authorization(deadline)) };
             let pause = Math.min(1000, 50 * attempt);
             try {
-                const signal = AbortSignal.timeout(Math.min(attemptTimeout, deadline.left));
-                const response = await fetch(url + path, { method, headers, body, signal, redirect: "manual" });
+                const timeout = Math.min(attemptTimeout, deadline.left);
+                const [response, text] = await this.watches
+                    .get(url)!
+                    .during(timeout, (signal) => this.receive(url, path, { method, headers, body, signal }));
                 const { status } = response;
-                const text = await response.text();
                 const isFinal = ![202, 408, 429].includes(status) && (status < 500 || status === 501);
                 const reply = isFinal ? exchange.read(response, text, repeated) : undefined;
                 if (reply) {
@@ -129,6 +136,28 @@ export class Coordinators {
             "Check that the coordinators are running, that the option coordinators has their URLs, " +
             "and for https that NODE_EXTRA_CA_CERTS includes their CA.";
         throw new CoordinatorUnavailableError(`No coordinator completed the request in time.${detail} ${remedy}`);
+    }
+
+    private async receive(url: string, path: string, request: RequestInit): Promise<[Response, string]> {
+        const response = await fetch(url + path, { ...request, redirect: "manual" });
+        this.watches.get(url)!.restartSilence();
+        return [response, await response.text()];
+    }
+
+    /** Requests a node's own view of the cluster, for which that node asks no other. */
+    private async probe(url: string): Promise<ClusterView | undefined> {
+        const headers = { "assent-forwarded": "1", ...(await this.authorization(new Deadline(PROBE_TIMEOUT))) };
+        const [{ ok }, text] = await this.receive(url, "/v1/cluster", {
+            headers,
+            signal: AbortSignal.timeout(PROBE_TIMEOUT),
+        });
+        const view = parseObject(text);
+        return ok && "nodes" in view && "groups" in view ? (view as ClusterView) : undefined;
+    }
+
+    private async authorization(deadline: Deadline): Promise<Record<string, string>> {
+        const secret = await this.secret(deadline);
+        return secret ? { authorization: `Bearer ${secret}` } : {};
     }
 
     async secret(deadline: Deadline): Promise<string | undefined> {

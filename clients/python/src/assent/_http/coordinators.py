@@ -6,11 +6,14 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
+from weakref import WeakKeyDictionary
 
 import httpx
 
+from .._connections import Connections
 from .._errors import CoordinatorRefusedError, CoordinatorUnavailableError
 from .._runtime import Runtime
+from .node_watch import NodeWatch, View
 
 type Json = dict[str, Any]
 type Secret = str | Callable[[], str] | None
@@ -18,6 +21,7 @@ type Secret = str | Callable[[], str] | None
 # A node holds a request for three seconds during an election.
 _ATTEMPT_TIMEOUT = 5.0
 _CONNECT_TIMEOUT = 1.0
+_PROBE_TIMEOUT = 2.0
 _PROBLEM_TYPES = ("urn:assent:problem:", "about:blank")
 # A successful response of the REST API has one of these.
 _RESULT_FIELDS = {"state", "outcome", "outcomes", "keys"}
@@ -71,6 +75,7 @@ class Coordinators:
         self.runtime = runtime
         self._secret = secret
         self._preferred = 0
+        self._watches = WeakKeyDictionary[Connections, NodeWatch]()
 
     async def request(self, path: str, body: Json | None, patience: float, key: str | None = None) -> Reply:
         """Repeats a POST, or a GET if there is no body, until it has a final response or `patience` has elapsed."""
@@ -103,13 +108,12 @@ class Coordinators:
             url = self.urls[node]
             limit = min(attempt_timeout, max(deadline - time.monotonic(), 1.0))
             request = httpx.Request(method, url + path, json=body, headers=headers)
-            request.extensions["timeout"] = httpx.Timeout(limit, connect=_CONNECT_TIMEOUT).as_dict()
-            if secret := self.secret():
-                request.headers["Authorization"] = f"Bearer {secret}"
+            self._complete(request, limit)
             attempts += 1
             pause = 0.0 if attempts % len(self.urls) else min(1.0, 0.05 * attempts) * random.uniform(0.5, 1)
             try:
-                response = await self.runtime.send(request)
+                with self._watch(url):
+                    response = await self._send(url, request)
                 response.extensions["assent_repeated"] = repeated
                 repeated |= response.status_code != 429
                 if reply := final(response):
@@ -133,6 +137,30 @@ class Coordinators:
                 )
                 raise CoordinatorUnavailableError(f"No coordinator is available ({causes}). {remedy}")
             await self.runtime.sleep(pause)
+
+    def _complete(self, request: httpx.Request, timeout: float) -> None:
+        request.extensions["timeout"] = httpx.Timeout(timeout, connect=_CONNECT_TIMEOUT).as_dict()
+        if secret := self.secret():
+            request.headers["Authorization"] = f"Bearer {secret}"
+
+    async def _send(self, url: str, request: httpx.Request) -> httpx.Response:
+        response = await self.runtime.connections(url).send(request)
+        self._watch(url).restart_silence()
+        return response
+
+    def _watch(self, url: str) -> NodeWatch:
+        connections = self.runtime.connections(url)
+        return self._watches.get(connections) or self._watches.setdefault(
+            connections, NodeWatch(url, self.urls, self._probe, self.runtime)
+        )
+
+    async def _probe(self, url: str) -> View | None:
+        """Requests a node's own view of the cluster, for which that node asks no other."""
+        request = httpx.Request("GET", f"{url}/v1/cluster", headers={"Assent-Forwarded": "1"})
+        self._complete(request, _PROBE_TIMEOUT)
+        response = await self._send(url, request)
+        view = _json_object(response)
+        return view if response.is_success and "nodes" in view and "groups" in view else None
 
     def secret(self) -> str | None:
         if not (secret := self._secret() if callable(self._secret) else self._secret):
