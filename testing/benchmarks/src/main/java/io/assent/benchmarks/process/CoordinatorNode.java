@@ -50,6 +50,15 @@ public final class CoordinatorNode implements AutoCloseable {
         return node.url();
     }
 
+    int raftPort() {
+        return node.raftPort();
+    }
+
+    /** Sends the process a signal such as {@code STOP}. */
+    void signal(String name) {
+        process.signal(name);
+    }
+
     /** Builds the command line of a node that has addresses of its own instead of a list of nodes. */
     void configureWithAddresses() {
         process = createProcess(node.addresses());

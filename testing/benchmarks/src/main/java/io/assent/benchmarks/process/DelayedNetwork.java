@@ -35,8 +35,7 @@ public final class DelayedNetwork implements AutoCloseable {
 
     /** Starts to delay packets. The relay's log goes to the directory. */
     public DelayedNetwork(Duration roundTrip, Pinning pinning, Path directory) throws IOException {
-        ProcessHandle self = ProcessHandle.current();
-        if (namespaceOf(self).equals(namespaceOf(self.parent().orElse(self)))) {
+        if (!NetworkNamespace.isSeparate()) {
             throw new IllegalStateException(
                     "Delaying packets needs a separate network namespace. Use testing/benchmarks/run.");
         }
@@ -57,10 +56,6 @@ public final class DelayedNetwork implements AutoCloseable {
         run("tc filter add dev lo egress prio 2 protocol ip u32 match u32 0 0 action mirred egress redirect dev "
                 + DEVICE);
         sampleServer = new ServerSocket(0, MAX_SAMPLES, InetAddress.getLoopbackAddress());
-    }
-
-    private static Path namespaceOf(ProcessHandle process) throws IOException {
-        return Files.readSymbolicLink(Path.of("/proc/" + process.pid() + "/ns/net"));
     }
 
     private static String run(String command) {

@@ -10,6 +10,7 @@ public enum Target {
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
     FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),
+    HOST_LOSS("failover", "Median time by which the slowest language trails plain REST after the loss of a host"),
     STARTUP("startup", "Time from start to ready");
 
     private final String stage;
@@ -37,7 +38,7 @@ public enum Target {
             case KEYED_SAGA_THROUGHPUT -> Limit.atLeast(0.8, " x");
             case GOODPUT -> Limit.atLeast(55, "%");
             case REJECTION -> Limit.atMost(500, " ms");
-            case FAILOVER -> Limit.atMost(1, " s");
+            case FAILOVER, HOST_LOSS -> Limit.atMost(1, " s");
             case STARTUP -> Limit.atMost(10, " s");
         };
     }

@@ -125,7 +125,7 @@ final class ClientFixture implements AutoCloseable {
         }
     }
 
-    private Transfers transfers() {
+    Transfers transfers() {
         return new Transfers(http, banks.urls(), Transfers.REMOTE, false, failures);
     }
 

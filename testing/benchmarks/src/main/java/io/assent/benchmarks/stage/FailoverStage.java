@@ -13,6 +13,7 @@ import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.CoordinatorNode;
 import io.assent.benchmarks.process.Elections;
 import io.assent.benchmarks.process.Elections.Step;
+import io.assent.benchmarks.process.LostHost;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Rounds;
@@ -30,11 +31,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** Kills the leader repeatedly under a light load, and measures each part of the time without commits. */
+/**
+ * Kills the leader repeatedly under a light load, and measures each part of the time without commits. {@link HostLoss}
+ * then measures the loss of the leader's whole host.
+ */
 public final class FailoverStage {
 
-    private static final int CALLERS = 8;
-    private static final Duration THINK_TIME = Duration.ofMillis(25);
+    static final int CALLERS = 8;
+    static final Duration THINK_TIME = Duration.ofMillis(25);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(1);
 
     /** A failover is over when commits have resumed for this long. */
@@ -89,7 +93,7 @@ public final class FailoverStage {
 
     /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
-        double pause = measure(settings.jar(), "This build", report);
+        double pause = measure(settings.jar(), "After `kill -9` of the leader", report);
         report.target(Target.FAILOVER, pause);
         Path baseline =
                 settings.baseline().isEmpty() ? null : settings.baseline().getFirst();
@@ -97,9 +101,15 @@ public final class FailoverStage {
             // The builds run in turn, because a second cluster would delay the elections of the first.
             double baselinePause = new FailoverStage(
                             settings, pinning, Files.createDirectory(directory.resolve("baseline")))
-                    .measure(baseline, "The baseline build", report);
+                    .measure(baseline, "The same with the baseline build", report);
             report.paragraph("The median time without commits is " + Table.number(pause / baselinePause)
                     + " times that of the baseline.");
+        }
+        if (LostHost.isPossible()) {
+            new HostLoss(settings, pinning, directory).run(report);
+        } else {
+            report.paragraph(
+                    "The loss of a host was not measured. It needs Linux, root, nftables, Node.js and Python.");
         }
     }
 

@@ -177,4 +177,17 @@ class StageFiguresTest {
                 .isEqualTo(2);
         assertThat(elections.countLeadersSince(killed)).isOne();
     }
+
+    @Test
+    void countsOnlyATransferThatBeganAfterTheLossOfAHostAsItsEnd() {
+        long tenth = 100_000_000;
+        List<HostLoss.Transfer> transfers = List.of(
+                new HostLoss.Transfer(-tenth, tenth, true),
+                new HostLoss.Transfer(-tenth, 20 * tenth, false),
+                new HostLoss.Transfer(tenth, 12 * tenth, false),
+                new HostLoss.Transfer(13 * tenth, 15 * tenth, true),
+                new HostLoss.Transfer(16 * tenth, 30 * tenth, true));
+
+        assertThat(HostLoss.Loss.of(0, 10 * tenth, transfers)).isEqualTo(new HostLoss.Loss(1, 1.5, 2, 2));
+    }
 }
