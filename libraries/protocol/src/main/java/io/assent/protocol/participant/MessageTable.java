@@ -144,7 +144,7 @@ final class MessageTable {
                 matchesWork(work, m.token(), m.calls())
                         ? branch.commitPrepared(operation)
                         : branch.abandon(operation, AbortTexts.describeMismatch(work, m.token(), m.calls()));
-            case Message.Abort m -> branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
+            case Message.Abort m -> branch.executeAbortDecision(operation);
             case Message.Inquire m -> branch.reportState(BranchState.PREPARED, List.of());
         };
     }
@@ -177,7 +177,7 @@ final class MessageTable {
     private BranchStep whenAborted(Message message) {
         return switch (message) {
             case Message.Prepare m -> branch.vote(Vote.NO, AbortTexts.rolledBack(branch.explanation()));
-            case Message.PreCommit m -> branch.emitNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
+            case Message.PreCommit m -> branch.emitNotice(Notice.COMMIT_AFTER_ABORT);
             case Message.Commit m -> reportHeuristic(HeuristicKind.ROLLBACK, Notice.COMMIT_AFTER_ABORT);
             case Message.CommitOnePhase m ->
                 reportOutcome(Outcome.ABORTED, AbortTexts.rolledBack(branch.explanation()));

@@ -1,5 +1,8 @@
 package io.assent.protocol.participant;
 
+import io.assent.protocol.Outcome;
+import org.jspecify.annotations.Nullable;
+
 /**
  * An unusual event at a branch. Every notice is counted. A notice also raises an alert if no ordering of valid messages
  * can explain it (rule P11).
@@ -13,17 +16,19 @@ public enum Notice {
     UNANSWERED(false),
     /** COMMIT arrived for a branch that never voted. */
     COMMIT_BEFORE_VOTE(true),
-    /** COMMIT arrived for an aborted branch. */
-    COMMIT_AFTER_ABORT(true),
+    /** A message, a lookup or a peer reported the commit of an aborted branch. */
+    COMMIT_AFTER_ABORT(Outcome.ABORTED),
     /** COMMIT arrived for a branch of which repeated reads found no trace in the resource. */
     COMMIT_WITHOUT_FACTS(true),
-    /** ABORT arrived for a committed branch. */
-    ABORT_AFTER_COMMIT(true),
-    /** ABORT arrived for a branch that has persisted the commit decision. */
-    ABORT_AFTER_PRE_COMMIT(true),
+    /** A message, a lookup or a peer reported the abort of a committed branch. */
+    ABORT_AFTER_COMMIT(Outcome.COMMITTED),
+    /** A message, a lookup or a peer reported the abort of a branch that has persisted the commit decision. */
+    ABORT_AFTER_PRE_COMMIT(Outcome.COMMITTED),
+    /** A branch has rolled back, although the initiator in the same process was told that it commits. */
+    ABORT_AFTER_REPORTED_COMMIT(Outcome.ABORTED),
     /** COMMIT_ONE_PHASE arrived for a branch that has persisted the commit decision. */
     ONE_PHASE_AFTER_PRE_COMMIT(true),
-    /** PRE_COMMIT arrived for a branch that has not voted YES. */
+    /** PRE_COMMIT arrived for a branch that has not voted. */
     PRE_COMMIT_BEFORE_VOTE(true),
     /** The outcome of a prepared branch has been forgotten. An operator must complete the branch. */
     EXPIRED_IN_DOUBT(true),
@@ -31,9 +36,21 @@ public enum Notice {
     FOREIGN_IN_DOUBT(true);
 
     private final boolean alert;
+    private final @Nullable Outcome contradicted;
 
     Notice(boolean alert) {
         this.alert = alert;
+        this.contradicted = null;
+    }
+
+    Notice(Outcome contradicted) {
+        this.alert = true;
+        this.contradicted = contradicted;
+    }
+
+    /** Returns the branch's own outcome if this notice means that it has met the other one, otherwise null (rule P16). */
+    public @Nullable Outcome contradictedOutcome() {
+        return contradicted;
     }
 
     /** Returns whether this notice needs an operator's attention. */

@@ -146,6 +146,16 @@ public record ParticipantBranch(
         return protocol().preCommits() ? persistDecision(next) : commitPrepared(next);
     }
 
+    /**
+     * Acts on a coordinator's abort of a prepared branch. Under THREE_PHASE, the facts are read first, because another
+     * instance or an earlier process may have persisted a commit decision that the rollback would hide (rule P16).
+     */
+    BranchStep executeAbortDecision(PendingOperation next) {
+        return protocol().preCommits() && next.stage() != Stage.READING_FACTS
+                ? readFacts(next, false)
+                : abandon(next, AbortTexts.COORDINATOR_ABORTED);
+    }
+
     BranchStep commitPrepared(PendingOperation next) {
         return next.attempts() >= MAX_ATTEMPTS
                 ? giveUp(next)

@@ -2,6 +2,7 @@ package io.assent.protocol.participant;
 
 import io.assent.protocol.Member;
 import io.assent.protocol.Vote;
+import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchCondition.Aborted;
 import io.assent.protocol.participant.BranchCondition.Committed;
@@ -124,14 +125,16 @@ final class ParticipantRole {
     }
 
     private BranchStep onOutcomeLearned(LookupOutcome outcome) {
-        if (branch.operation() != null || !branch.isInDoubt()) {
+        if (branch.operation() != null) {
             return branch.emit();
         }
+        // A branch that has ended while the lookup was in flight still compares the outcome with its own (rule P16).
         return switch (outcome) {
             case COMMITTED -> applyOutcome(PendingOperation.of(new Learned(true)), true);
             case ABORTED -> applyOutcome(PendingOperation.of(new Learned(false)), false);
             case PENDING -> branch.emit();
-            case EXPIRED -> branch.readFacts(PendingOperation.of(new Expired()), false);
+            case EXPIRED ->
+                branch.isInDoubt() ? branch.readFacts(PendingOperation.of(new Expired()), false) : branch.emit();
         };
     }
 
@@ -142,9 +145,7 @@ final class ParticipantRole {
     private BranchStep applyOutcome(PendingOperation operation, boolean committed) {
         return switch (branch.condition()) {
             case Prepared c ->
-                committed
-                        ? branch.executeCommitDecision(operation)
-                        : branch.abandon(operation, AbortTexts.COORDINATOR_ABORTED);
+                committed ? branch.executeCommitDecision(operation) : branch.executeAbortDecision(operation);
             case PreCommitted c when !committed -> branch.emitNotice(Notice.ABORT_AFTER_PRE_COMMIT);
             case PreCommitted c -> c.preCommitTimedOut() ? branch.commitPrepared(operation) : branch.emit();
             case Committed c -> committed ? branch.emit() : branch.emitNotice(Notice.ABORT_AFTER_COMMIT);
@@ -198,7 +199,7 @@ final class ParticipantRole {
                 && c.votedTerm() == term
                 && branch.seenTerm() == term;
         if (!applicable) {
-            return branch.emit();
+            return compareWithPeer(peer);
         }
         return switch (peer.state()) {
             case COMMITTED, PRE_COMMITTED ->
@@ -208,6 +209,25 @@ final class ParticipantRole {
             case ABORTED -> branch.abandon(PendingOperation.of(new Learned(false)), AbortTexts.PEER_ABORTED);
             case NOT_VOTED, PREPARED, UNKNOWN -> branch.emit();
         };
+    }
+
+    /** Compares a reply that arrives after the branch knows its outcome. Only members of the decision must agree. */
+    private BranchStep compareWithPeer(Reply.StateReported peer) {
+        boolean peerCommits = peer.state() == BranchState.COMMITTED || peer.state() == BranchState.PRE_COMMITTED;
+        return switch (branch.condition()) {
+            case Aborted c
+            when peerCommits && peer.participants().contains(branch.participant()) ->
+                branch.emitNotice(Notice.COMMIT_AFTER_ABORT);
+            case PreCommitted c
+            when isAbortedMember(peer, c.members()) -> branch.emitNotice(Notice.ABORT_AFTER_PRE_COMMIT);
+            case Committed c when isAbortedMember(peer, c.members()) -> branch.emitNotice(Notice.ABORT_AFTER_COMMIT);
+            default -> branch.emit();
+        };
+    }
+
+    private static boolean isAbortedMember(Reply.StateReported peer, List<Member> members) {
+        return peer.state() == BranchState.ABORTED
+                && members.stream().anyMatch(member -> member.participant().equals(peer.branch()));
     }
 
     private BranchStep onPreCommitTimeout() {

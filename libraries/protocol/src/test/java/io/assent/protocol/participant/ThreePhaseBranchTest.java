@@ -96,7 +96,11 @@ class ThreePhaseBranchTest {
     }
 
     private static BranchScript aborted() {
-        return prepared().receive(ABORT).completeRollbackAndTombstone().expectActions(ACK);
+        return prepared()
+                .receive(ABORT)
+                .completeRead(Facts.PREPARED)
+                .completeRollbackAndTombstone()
+                .expectActions(ACK);
     }
 
     private static BranchScript recovered() {
@@ -167,7 +171,7 @@ class ThreePhaseBranchTest {
         @Test
         void preCommitWithoutAYesVoteRaisesAnAlertAndGetsNoReply_P11() {
             working().receive(PRE_COMMIT).expectNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
-            aborted().receive(PRE_COMMIT).expectNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
+            aborted().receive(PRE_COMMIT).expectNotice(Notice.COMMIT_AFTER_ABORT);
             BranchScript.unknown(T).receive(PRE_COMMIT).completeEmptyRead().expectNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
         }
 
@@ -175,6 +179,7 @@ class ThreePhaseBranchTest {
         void rollsBackWhenPreCommitDoesNotListTheBranchAsAMember_L2() {
             prepared()
                     .receive(new Message.PreCommit(T, BANK, TERM, PEERS))
+                    .completeRead(Facts.PREPARED)
                     .completeRollbackAndTombstone()
                     .expectActions(ACK);
         }
