@@ -740,6 +740,138 @@ paths:
           \ transaction is undecided. `current` is the transaction."
         expired: The transaction is no longer retained.
         overloaded: A queue is full.
+  /v1/transactions/{id}/heuristics:
+    post:
+      tags:
+      - participants
+      summary: Report a branch that has met two outcomes
+      description: "Stores a heuristic outcome, which operators see until they resolve\
+        \ the branch. It does not change the outcome of the transaction. Only the\
+        \ first report of a branch is stored, so the request is safe to retry. If\
+        \ the transaction is undecided or has expired, the leader lists the report\
+        \ among the cluster's contradictions instead."
+      operationId: reportHeuristic
+      parameters:
+      - name: id
+        in: path
+        description: The transaction ID returned by the begin request
+        required: true
+        schema:
+          type: string
+        example: 0000bigqm7gdregh000000o00002k0000ntnrpim
+      - name: participant
+        in: query
+        description: The participant ID of the branch
+        required: true
+        schema:
+          type: string
+      - name: kind
+        in: query
+        description: "COMMIT if the branch has committed or pre-committed, or ROLLBACK\
+          \ if it has rolled back"
+        required: true
+        schema:
+          $ref: "#/components/schemas/HeuristicKind"
+      responses:
+        "204":
+          description: Operators can see the report.
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        invalid-request: A parameter is missing or invalid.
+        expired: The cluster does not have the transaction's group.
+        overloaded: A queue is full.
   /v1/transactions/{id}/commit:
     post:
       tags:
@@ -5193,6 +5325,117 @@ paths:
       x-problems:
         invalid-request: "The group does not exist, or a parameter is missing or invalid."
         no-quorum: The group has no leader that can confirm its state.
+  /v1/cluster/contradictions:
+    get:
+      tags:
+      - cluster
+      summary: List the nodes' contradictions
+      description: "Returns the cases in which a coordinator has met two outcomes\
+        \ of a transaction, or a leader that lacks committed entries. Each node keeps\
+        \ up to 100 in memory for a day, and the response omits those of a node that\
+        \ does not respond. A branch that has met two outcomes is listed as a transaction\
+        \ with the attention code `HEURISTIC` instead."
+      operationId: getContradictions
+      responses:
+        "200":
+          description: The contradictions.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ContradictionsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/activity:
     get:
       tags:
@@ -6886,6 +7129,40 @@ components:
       required:
       - missing
       - nodes
+    ContradictionsEntry:
+      type: object
+      properties:
+        node:
+          type: string
+          description: the id of the node that has met it
+        at:
+          type: string
+          format: date-time
+          description: the time at which it was last recorded
+        transaction:
+          type:
+          - string
+          - "null"
+          description: the transaction id; absent if the contradiction has stopped
+            the node
+        message:
+          type: string
+          description: a human-readable description of both sides
+      required:
+      - at
+      - message
+      - node
+    ContradictionsView:
+      type: object
+      properties:
+        contradictions:
+          type: array
+          description: "the contradictions that the responding nodes have recorded\
+            \ within the last day, newest first"
+          items:
+            $ref: "#/components/schemas/ContradictionsEntry"
+      required:
+      - contradictions
     ActivityAbortCount:
       type: object
       properties:

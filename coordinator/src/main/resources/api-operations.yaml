@@ -589,6 +589,28 @@ POST /v1/actions:
     overloaded: The leader already has the reports of 100 other participants.
     no-quorum: Group 0 has no leader. Send a new report instead of retrying this one.
 
+POST /v1/transactions/{id}/heuristics:
+  operationId: reportHeuristic
+  tags: [participants]
+  summary: Report a branch that has met two outcomes
+  description: >-
+    Stores a heuristic outcome, which operators see until they resolve the branch. It does not change the outcome of the
+    transaction. Only the first report of a branch is stored, so the request is safe to retry. If the transaction is
+    undecided or has expired, the leader lists the report among the cluster's contradictions instead.
+  parameters:
+    - {name: participant, in: query, required: true, description: The participant ID of the branch}
+    - name: kind
+      in: query
+      required: true
+      description: COMMIT if the branch has committed or pre-committed, or ROLLBACK if it has rolled back
+  responses:
+    "204":
+      description: Operators can see the report.
+  x-problems:
+    invalid-request: A parameter is missing or invalid.
+    expired: The cluster does not have the transaction's group.
+    overloaded: A queue is full.
+
 POST /v1/acceptor/votes:
   operationId: bringVotes
   tags: [acceptors]
@@ -692,6 +714,19 @@ PATCH /v1/cluster:
     no-quorum: >-
       For `groups` and `replicas`: group 0 has no leader.
     not-ready: This node could not persist the version.
+
+GET /v1/cluster/contradictions:
+  operationId: getContradictions
+  tags: [cluster]
+  summary: List the nodes' contradictions
+  description: >-
+    Returns the cases in which a coordinator has met two outcomes of a transaction, or a leader that lacks committed
+    entries. Each node keeps up to 100 in memory for a day, and the response omits those of a node that does not respond.
+    A branch that has met two outcomes is listed as a transaction with the attention code `HEURISTIC` instead.
+  responses:
+    "200":
+      description: The contradictions.
+      content: {application/json: {schema: {$ref: "#/components/schemas/ContradictionsView"}}}
 
 GET /v1/cluster/layout:
   operationId: getLayout

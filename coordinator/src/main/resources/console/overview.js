@@ -3,6 +3,7 @@
 import { renderActivity } from "./activity.js";
 import { request, requestOptional } from "./api.js";
 import { formatAttention, formatCount, renderBadge, renderCauseAndRemedy, renderMissingData } from "./components.js";
+import { formatContradictions, renderContradictions } from "./contradictions.js";
 import { h } from "./dom.js";
 import {
   findFailedConnections,
@@ -22,12 +23,13 @@ const LEADER_TIMEOUT_MILLIS = 2_000;
 const HEALTHY = "The cluster is healthy";
 
 export async function load() {
-  const [result, participants, activity, actions, sagas] = await Promise.all([
+  const [result, participants, activity, actions, sagas, contradictions] = await Promise.all([
     search("ANY"),
     requestOptional("participants"),
     requestOptional("activity"),
     requestFromLeaders("actions"),
     requestFromLeaders(`sagas?attention=ANY&limit=${SAGA_LIMIT}`),
+    requestOptional("cluster/contradictions"),
   ]);
   const loadedIds = new Set(result.transactions.map(({ id }) => id));
   // Results are newest first. Many that wait for a failed participant must not hide the few that need an operator.
@@ -35,7 +37,7 @@ export async function load() {
     const { transactions } = await search(code);
     result.transactions.push(...transactions.filter(({ id }) => !loadedIds.has(id)));
   }
-  return { ...result, participants, activity, actions, sagas };
+  return { ...result, participants, activity, actions, sagas, contradictions };
 }
 
 /** Sends a request that waits for a leader, whose absence must not hold back the rest of the page. */
@@ -90,6 +92,7 @@ export function render(data, cluster, route, staleSince) {
       renderCoordinators(cluster),
       renderParticipants(data.participants),
     ),
+    renderContradictions(data.contradictions),
     renderGroupNotices(cluster),
     renderMissingData(data),
     renderActionsNotice(data.actions),
@@ -101,14 +104,14 @@ export function render(data, cluster, route, staleSince) {
 
 /** Returns a one-line summary, which is also the title of the browser tab. */
 export function getTitle(data, cluster) {
-  const outage = formatOutage(cluster);
-  if (outage) {
-    return outage;
+  const emergency = formatEmergency(data, cluster);
+  if (emergency) {
+    return emergency;
   }
   if (data.transactions.length > 0 || hasTroubledSagas(data.sagas)) {
     return formatTroubled(data);
   }
-  const hasFailure = cluster.failure || data.participants.failure || data.actions.failure;
+  const hasFailure = cluster.failure || data.participants.failure || data.actions.failure || data.contradictions.failure;
   if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas, cluster)) {
     return "No problems found, but the data may be incomplete";
   }
@@ -122,8 +125,13 @@ export function getTitle(data, cluster) {
   return unhealthy.length > 0 ? `No transactions are stuck, but check ${unhealthy.join(", ")}` : HEALTHY;
 }
 
-function formatOutage(cluster) {
-  return formatLostQuorum(cluster) ?? formatStall(cluster) ?? formatBlockedFailover(cluster);
+function formatEmergency({ contradictions }, cluster) {
+  return (
+    formatLostQuorum(cluster) ??
+    formatContradictions(contradictions) ??
+    formatStall(cluster) ??
+    formatBlockedFailover(cluster)
+  );
 }
 
 /** A page that is not the last can be empty while sagas are held. */
@@ -163,7 +171,7 @@ function formatEndpoint({ participants, endpoint }) {
 function renderSummary(data, causes, cluster, staleSince) {
   const title = getTitle(data, cluster);
   const isHealthy = title === HEALTHY;
-  const isBad = causes.length > 0 || hasTroubledSagas(data.sagas) || formatOutage(cluster) !== null;
+  const isBad = causes.length > 0 || hasTroubledSagas(data.sagas) || formatEmergency(data, cluster) !== null;
   const since = causes[0]?.since;
   if (staleSince !== 0) {
     return h(

@@ -43,7 +43,14 @@ function renderState({ state, attention, reason }, showAttention) {
   ];
 }
 
-function formatParticipants({ branches }) {
+/** Returns the branches, including those that are known only from their heuristic outcome and have no state. */
+export function listBranches({ branches, heuristics }) {
+  const unlisted = heuristics.filter(({ branch }) => !branches.some(({ participant }) => participant === branch));
+  return [...branches, ...unlisted.map(({ branch }) => ({ participant: branch }))];
+}
+
+function formatParticipants(transaction) {
+  const branches = listBranches(transaction);
   const names = branches.slice(0, MAX_PARTICIPANTS).map(({ participant }) => participant);
   const remaining = branches.length - names.length;
   return (names.join(", ") || "–") + (remaining > 0 ? ` and ${remaining} more` : "");

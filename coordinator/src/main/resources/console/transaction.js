@@ -17,7 +17,7 @@ import { h } from "./dom.js";
 import { isResolvable } from "./resolution.js";
 import { renderInstant } from "./time.js";
 import { renderTimeline } from "./timeline.js";
-import { formatElapsed, isInProgress } from "./transaction-table.js";
+import { formatElapsed, isInProgress, listBranches } from "./transaction-table.js";
 
 export async function load({ id }) {
   const path = `transactions/${encodeURIComponent(id)}`;
@@ -50,6 +50,14 @@ async function findSearchResult(transaction, { events }) {
   const { id, createdAt, decidedAt } = transaction;
   const latestStart = Date.parse(createdAt ?? decidedAt ?? events?.[0]?.at);
   let result = {};
+  // A transaction that the leader knows only from a heuristic outcome has no start time.
+  if (transaction.heuristics.some(({ resolved }) => !resolved)) {
+    result = await requestOptional("transactions?attention=HEURISTIC&limit=500");
+    const match = result.transactions?.find(candidate => candidate.id === id);
+    if (match) {
+      return { ...result, transactions: [match] };
+    }
+  }
   if (latestStart) {
     const to = new Date(latestStart + 1).toISOString();
     for (const filter of createdAt ? [{ attention: "ANY" }] : [{ attention: "ANY" }, {}]) {
@@ -81,6 +89,7 @@ export function render(data) {
       renderTimeline(data.history, false),
     ];
   }
+  const branches = listBranches(transaction);
   return [
     h("h1", { tabindex: -1 }, getTitle(data), " ", renderBadge(transaction.state)),
     h("p", { class: "id" }, transaction.id),
@@ -99,8 +108,8 @@ export function render(data) {
     h(
       "div",
       { class: "tiles" },
-      transaction.branches.length === 0 && h("p", {}, "No branches are known."),
-      transaction.branches.map(branch => renderBranch(branch, transaction.heuristics)),
+      branches.length === 0 && h("p", {}, "No branches are known."),
+      branches.map(branch => renderBranch(branch, transaction.heuristics)),
     ),
     h("div", { class: "tiles" }, renderTimes(transaction), renderDetails(transaction)),
   ];
@@ -129,7 +138,7 @@ function renderBranch({ participant, state, vote, endpoint, fallbackEndpoint, at
     { class: "card", "data-key": `branch ${participant}` },
     h("h3", {}, participant, " ", heuristic ? renderHeuristic(heuristic) : renderBadge(state)),
     renderProperties([
-      ["Vote", vote ?? "none"],
+      ["Vote", state && (vote ?? "none")],
       ["Last error", lastError],
       ["Messages", attempts],
       ["Endpoint", endpoint],

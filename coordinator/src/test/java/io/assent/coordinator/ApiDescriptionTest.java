@@ -112,6 +112,8 @@ class ApiDescriptionTest {
                         "getWaits",
                         "reportActions",
                         "getActions",
+                        "reportHeuristic",
+                        "getContradictions",
                         "getParticipants",
                         "getActivity",
                         "getCluster",

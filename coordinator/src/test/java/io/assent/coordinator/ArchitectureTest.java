@@ -240,7 +240,20 @@ class ArchitectureTest {
             STATE,
             LEADER,
             ROUTING,
-            REST);
+            REST,
+            NODE);
+
+    @ArchTest
+    static final ArchRule CONTRADICTION_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            "io.assent.coordinator.cluster.contradiction",
+            "it only reports, and must work without a leader",
+            IDS,
+            API,
+            STATE,
+            LEADER,
+            ROUTING,
+            REST,
+            NODE);
 
     @ArchTest
     static final ArchRule SAGA_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(

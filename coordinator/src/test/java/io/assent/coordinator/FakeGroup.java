@@ -320,6 +320,13 @@ final class FakeGroup implements Group {
     }
 
     @Override
+    public CompletableFuture<LeaderResponse> reportHeuristic(LogRecord.HeuristicReported record) {
+        requests.add(new Request("heuristic", record.transaction(), record, null));
+        return CompletableFuture.completedFuture(
+                new LeaderResponse.Barrier(appliedIndex(), leadership().term()));
+    }
+
+    @Override
     public CompletableFuture<LeaderResponse> write(LogRecord.RowsChanged record, long term, boolean newWork) {
         state().apply(record, term);
         return CompletableFuture.completedFuture(new LeaderResponse.Barrier(appliedIndex(), term));

@@ -191,6 +191,16 @@ class ParticipantRightsTest {
     }
 
     @Test
+    void reportingAHeuristicOutcomeNeedsTheOwnParticipantAndAKnownKind() {
+        String path = "/v1/transactions/" + id + "/heuristics?participant=";
+        post(path + "bank-b&kind=COMMIT", "").expect(204);
+        assertForbidden(post(path + "shop&kind=COMMIT", "").expect(ProblemType.FORBIDDEN), "\"shop\"");
+        post(path + "bank-b&kind=COMMITTED", "").expect(ProblemType.INVALID_REQUEST);
+        post(path + "bank-b", "").expect(ProblemType.INVALID_REQUEST);
+        post(path + "&kind=COMMIT", "").expect(ProblemType.INVALID_REQUEST);
+    }
+
+    @Test
     void acknowledgementForAnotherParticipantIsIgnored() {
         String own = "{'transaction':'" + id + "','participant':'bank-b'}";
 

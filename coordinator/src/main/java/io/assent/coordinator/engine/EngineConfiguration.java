@@ -10,6 +10,7 @@ import io.assent.coordinator.cluster.version.VersionTask;
 import io.assent.coordinator.delivery.HorizonSource;
 import io.assent.coordinator.leader.Archive;
 import io.assent.coordinator.leader.Capacity;
+import io.assent.coordinator.leader.Contradictions;
 import io.assent.coordinator.leader.Delivery;
 import io.assent.coordinator.leader.GroupRuntime;
 import io.assent.coordinator.leader.LiveEvents;
@@ -66,22 +67,25 @@ class EngineConfiguration {
     private final LiveEvents live;
     private final Capacity capacity;
     private final BoundedWait heldRequests;
+    private final Contradictions contradictions;
 
     EngineConfiguration(
             ClusterLayout layout,
             TransactionLogProperties properties,
             LiveEvents live,
             Capacity capacity,
-            BoundedWait heldRequests) {
+            BoundedWait heldRequests,
+            Contradictions contradictions) {
         this.layout = layout;
         this.properties = properties;
         this.live = live;
         this.capacity = capacity;
         this.heldRequests = heldRequests;
+        this.contradictions = contradictions;
     }
 
     @Bean
-    SteadyClock steadyClock() {
+    static SteadyClock steadyClock() {
         return new SteadyClock();
     }
 
@@ -176,6 +180,7 @@ class EngineConfiguration {
                     clock,
                     observer,
                     archive,
+                    contradictions,
                     live,
                     capacity);
             Acceptors ofGroup = acceptors.of(number);

@@ -40,14 +40,21 @@ final class EventsController {
     private final ClusterLayout layout;
     private final HostedGroups groups;
     private final History history;
+    private final HistoryComparison comparison;
     private final OtherNodes others;
 
     EventsController(
-            TransactionIds ids, ClusterLayout layout, HostedGroups groups, History history, OtherNodes others) {
+            TransactionIds ids,
+            ClusterLayout layout,
+            HostedGroups groups,
+            History history,
+            HistoryComparison comparison,
+            OtherNodes others) {
         this.ids = ids;
         this.layout = layout;
         this.groups = groups;
         this.history = history;
+        this.comparison = comparison;
         this.others = others;
     }
 
@@ -76,7 +83,7 @@ final class EventsController {
         Optional<Group> group = groups.founded(id.group());
         Timeline timeline = group.map(hosted -> hosted.timeline(id))
                 .filter(recorded -> !recorded.events().isEmpty())
-                .or(() -> history.find(id).map(FinishedTransaction::reportedTimeline))
+                .or(() -> findInHistory(id))
                 .orElse(Timeline.NONE);
         Status status = group.map(hosted -> hosted.outcome(id).status()).orElse(null);
         return new NodeTimeline(
@@ -85,6 +92,12 @@ final class EventsController {
                         .map(event -> Views.of(event, layout.self().id()))
                         .toList(),
                 timeline.complete());
+    }
+
+    private Optional<Timeline> findInHistory(TransactionId id) {
+        Optional<FinishedTransaction> found = history.find(id);
+        found.ifPresent(finished -> comparison.compare(finished.transaction()));
+        return found.map(FinishedTransaction::reportedTimeline);
     }
 
     /**

@@ -124,6 +124,12 @@ public interface Group {
     CompletableFuture<LeaderResponse> resolve(TransactionId id, Resolution resolution);
 
     /**
+     * Reports a branch that has met two outcomes, whatever the state of its transaction (rule L14). Responds with
+     * {@link LeaderResponse.Barrier} once operators can see the report.
+     */
+    CompletableFuture<LeaderResponse> reportHeuristic(LogRecord.HeuristicReported record);
+
+    /**
      * Starts recovering the outcome of a Paxos Commit transaction that is unknown to this node (Q4). Returns
      * immediately; the outcome becomes readable later. Does nothing if there is nothing to recover or this node is not
      * the leader.

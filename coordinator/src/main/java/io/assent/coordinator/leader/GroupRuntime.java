@@ -282,6 +282,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
+    public CompletableFuture<LeaderResponse> reportHeuristic(LogRecord.HeuristicReported record) {
+        return offer(new Request.ReportHeuristic(record, new CompletableFuture<>()));
+    }
+
+    @Override
     public void settle(TransactionId id) {
         var _ = offer(new Request.Settle(id, new CompletableFuture<>()));
     }

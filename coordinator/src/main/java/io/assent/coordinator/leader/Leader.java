@@ -49,6 +49,7 @@ final class Leader {
     private final Protocols protocols;
     private final Handover handover;
     private final InstanceWatch instances;
+    private final ContradictionRecorder contradictions;
 
     /** The collaborators and settings shared by the successive leaders of a group on this node. */
     record Context(
@@ -82,6 +83,7 @@ final class Leader {
         protocols = driver.protocols();
         handover = new Handover(context, table, driver, this::begin);
         instances = new InstanceWatch(context, table, driver);
+        contradictions = new ContradictionRecorder(context, table, pipeline, outbox);
         if (state().founded() == null) {
             initializeGroup();
         }
@@ -245,7 +247,7 @@ final class Leader {
         CompletableFuture<LeaderResponse> beginResponse = entry.beginResponse();
         entry.setBeginResponse(null);
         OpenTransaction open = state().open(record.transaction());
-        driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, result, open), context.now()));
+        driver.advance(entry, stepOnState(entry.role(), new CoordinatorEvent.Applied(record, result, open)));
         if (beginResponse != null) {
             beginResponse.complete(stateResponses.forKeyedBegin(entry, result));
         }
@@ -263,6 +265,7 @@ final class Leader {
                 } else {
                     table.unconfirmedAborts().onReply(replied.message(), replied.reply(), context.now());
                 }
+                contradictions.compareWithReply(replied.message(), replied.reply());
             }
             case Notification.Failed failed -> {
                 TransactionId id = failed.message().transaction();
@@ -309,11 +312,16 @@ final class Leader {
         if (!isContactingParticipants(role.phase())) {
             return;
         }
-        Step step = role.on(new CoordinatorEvent.StatusRead(state().read(role.id())), context.now());
+        Step step = stepOnState(role, new CoordinatorEvent.StatusRead(state().read(role.id())));
         if (step.next().settled()) {
             outbox.withdraw(role);
             driver.advance(entry, step);
         }
+    }
+
+    private Step stepOnState(CoordinatorRole role, CoordinatorEvent event) {
+        contradictions.compareWithState(role, event);
+        return role.on(event, context.now());
     }
 
     private static boolean isContactingParticipants(Phase phase) {
@@ -327,6 +335,7 @@ final class Leader {
             case Request.Begin begin -> begin(begin);
             case Request.Barrier barrier -> pipeline.addBarrier(barrier.response());
             case Request.Acknowledge ack -> driver.acknowledge(ack.id(), ack.participant());
+            case Request.ReportHeuristic report -> contradictions.report(report);
             case Request.Pause pause -> driver.pauses().begin(pause);
             case Request.EndPause end -> driver.pauses().end(end);
             case Request.Write write -> write(write);

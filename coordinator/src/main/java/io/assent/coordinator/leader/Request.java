@@ -46,6 +46,10 @@ sealed interface Request {
     record Acknowledge(TransactionId id, String participant, CompletableFuture<LeaderResponse> response)
             implements Request {}
 
+    /** A report of a branch that has met two outcomes. */
+    record ReportHeuristic(LogRecord.HeuristicReported record, CompletableFuture<LeaderResponse> response)
+            implements Request {}
+
     record Barrier(CompletableFuture<LeaderResponse> response) implements Request {}
 
     record Pause(Group.Pause pause, CompletableFuture<LeaderResponse> response) implements Request {}

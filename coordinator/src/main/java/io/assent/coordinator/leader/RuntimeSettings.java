@@ -15,6 +15,7 @@ import java.util.List;
  * @param clock the clock for deadlines and for timestamps in records
  * @param observer receives events for metrics
  * @param archive stores finished transactions
+ * @param contradictions receives the contradictions that the log cannot store
  * @param live receives events for live streaming
  * @param capacity reports shortages of heap and disk space
  */
@@ -26,5 +27,6 @@ public record RuntimeSettings(
         SteadyClock clock,
         Observer observer,
         Archive archive,
+        Contradictions contradictions,
         LiveEvents live,
         Capacity capacity) {}

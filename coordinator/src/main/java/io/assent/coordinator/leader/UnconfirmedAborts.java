@@ -95,10 +95,8 @@ final class UnconfirmedAborts {
         if (entry == null || !(message instanceof Message.Abort)) {
             return;
         }
-        if (reply instanceof Reply.Heuristic heuristic) {
-            entry.recordAttempt(
-                    message.branch(), "It reports the heuristic outcome " + heuristic.kind() + ", so check its data.");
-        } else if (message.acceptsReply(reply) && confirm(entry, message.branch())) {
+        // A heuristic outcome is no confirmation. ContradictionRecorder ends the wait when it logs the outcome.
+        if (!(reply instanceof Reply.Heuristic) && message.acceptsReply(reply) && confirm(entry, message.branch())) {
             entry.recordAttempt(message.branch(), null);
             entry.timeline().add(now, Timeline.Type.ACKNOWLEDGED, message.branch(), null);
         }

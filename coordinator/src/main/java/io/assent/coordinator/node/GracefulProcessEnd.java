@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.stereotype.Component;
 
 /** Terminates the process with a graceful shutdown, and halts the JVM if that takes longer than 15 seconds. */
@@ -19,12 +20,17 @@ final class GracefulProcessEnd implements ProcessEnd {
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
 
     private final AtomicBoolean ending = new AtomicBoolean();
+    private final ApplicationEventPublisher events;
+
+    GracefulProcessEnd(ApplicationEventPublisher events) {
+        this.events = events;
+    }
 
     @Override
     public void because(String reason, @Nullable Throwable cause) {
         if (ending.compareAndSet(false, true)) {
             LOG.error("Shutting down after a fatal error: {}", reason, cause);
-            exit(EXIT_STATUS);
+            exit(EXIT_STATUS, () -> events.publishEvent(new FatalError(cause)));
         }
     }
 
@@ -32,12 +38,18 @@ final class GracefulProcessEnd implements ProcessEnd {
     public void normally(String reason) {
         if (ending.compareAndSet(false, true)) {
             LOG.info("Shutting down: {}", reason);
-            exit(0);
+            exit(0, () -> {});
         }
     }
 
-    private static void exit(int status) {
-        Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> System.exit(status));
+    private static void exit(int status, Runnable before) {
+        Thread exit = Thread.ofPlatform().daemon().name("assent-exit").start(() -> {
+            try {
+                before.run();
+            } finally {
+                System.exit(status);
+            }
+        });
         Thread.ofPlatform().daemon().name("assent-halt").start(() -> haltUnlessEnded(exit, status));
     }
 

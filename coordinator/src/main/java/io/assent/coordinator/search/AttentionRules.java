@@ -5,6 +5,8 @@ import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.leader.Transaction.Branch;
 import io.assent.coordinator.search.Attention.Code;
+import io.assent.protocol.HeuristicKind;
+import io.assent.protocol.Outcome;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.time.Instant;
 import java.util.Comparator;
@@ -210,14 +212,31 @@ final class AttentionRules {
             case HAZARD -> " cannot determine the outcome of its branch";
         };
         Transaction transaction = situation.transaction();
+        boolean committed = transaction.outcome() == Outcome.COMMITTED;
+        if (heuristic.kind() == (committed ? HeuristicKind.COMMIT : HeuristicKind.ROLLBACK)) {
+            return bothOutcomes(transaction, participant, committed ? Outcome.ABORTED : Outcome.COMMITTED);
+        }
         return new Attention(
                 Code.HEURISTIC,
                 transaction.decidedAt(),
                 participant,
                 participant + action + ". The transaction's outcome is " + transaction.outcome() + ".",
                 "Compare the data of " + participant
-                        + " with the outcome and correct it manually. The outcome is final and the other branches"
-                        + " follow it. "
+                        + " with the outcome and correct it manually. The outcome is final. Check the other"
+                        + " participants too, in case the coordinators have lost a decision. "
+                        + resolutionAdvice(transaction));
+    }
+
+    /** Describes a branch that agrees with the outcome, but whose service was told the other one too. */
+    private static Attention bothOutcomes(Transaction transaction, String participant, Outcome other) {
+        return new Attention(
+                Code.HEURISTIC,
+                transaction.decidedAt(),
+                participant,
+                "The transaction's outcome is " + transaction.outcome() + ", and the branch of " + participant
+                        + " agrees. However, " + participant + " was also told " + other + ".",
+                "The initiator and other participants may have acted on " + other
+                        + ", so compare their data and correct it manually. "
                         + resolutionAdvice(transaction));
     }
 

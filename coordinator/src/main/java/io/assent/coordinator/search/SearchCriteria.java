@@ -61,9 +61,15 @@ record SearchCriteria(
                 && (initiator == null || Objects.equals(description.initiator(), initiator))
                 && (cause == null || hasCause(transaction))
                 && (labels.isEmpty() || hasLabels(description.labels()))
-                && (participant == null
-                        || transaction.branches().stream()
-                                .anyMatch(branch -> branch.participant().equals(participant)));
+                && (participant == null || hasParticipant(transaction));
+    }
+
+    /** An aborted transaction may be known only from a heuristic outcome, and then has no branches. */
+    private boolean hasParticipant(Transaction transaction) {
+        return transaction.branches().stream()
+                        .anyMatch(branch -> branch.participant().equals(participant))
+                || transaction.heuristics().stream()
+                        .anyMatch(heuristic -> heuristic.participant().equals(participant));
     }
 
     private boolean hasCause(Transaction transaction) {

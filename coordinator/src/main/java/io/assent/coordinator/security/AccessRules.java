@@ -51,6 +51,7 @@ public final class AccessRules {
             rule(POST, ApiPaths.OUTCOMES_LOOKUP, PARTICIPANT, OPERATOR, VIEWER),
             rule(POST, ApiPaths.WAITS, PARTICIPANT),
             rule(POST, ApiPaths.ACTIONS, PARTICIPANT),
+            rule(POST, ApiPaths.TRANSACTION_HEURISTICS, PARTICIPANT),
             rule(POST, ApiPaths.ACCEPTOR_VOTES, PARTICIPANT),
             rule(POST, ApiPaths.TRANSACTION_BRANCHES, INITIATOR, PARTICIPANT),
             rule(GET, ApiPaths.TRANSACTION, INITIATOR, OPERATOR, VIEWER),
@@ -77,6 +78,8 @@ public final class AccessRules {
             rule(GET, ApiPaths.CLUSTER_SLOTS, Role.values()),
             rule(GET, ApiPaths.CLUSTER_LAYOUT, OPERATOR, VIEWER),
             rule(GET, ApiPaths.CLUSTER_MEASUREMENTS, OPERATOR, VIEWER),
+            rule(GET, ApiPaths.CLUSTER_CONTRADICTIONS, OPERATOR, VIEWER),
+            rule(POST, ApiPaths.CLUSTER_CONTRADICTIONS, NODE),
             rule(POST, ApiPaths.CLUSTER_PLAN, OPERATOR),
             rule(POST, ApiPaths.CLUSTER_NODES, NODE), // The nodes send their credential to the URL in the request.
             rule("DELETE", ApiPaths.CLUSTER_NODE, OPERATOR),

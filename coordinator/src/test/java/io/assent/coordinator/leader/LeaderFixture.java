@@ -49,6 +49,7 @@ final class LeaderFixture {
     final ScriptedAcceptors acceptors = new ScriptedAcceptors();
     final List<Transaction> ended = new ArrayList<>();
     final List<Transaction> archived = new ArrayList<>();
+    final List<String> contradictions = new ArrayList<>();
     final RecordingLiveEvents live = new RecordingLiveEvents();
     final ScriptedCapacity capacity = new ScriptedCapacity();
     final Map<Phase, Duration> phases = new EnumMap<>(Phase.class);
@@ -72,6 +73,7 @@ final class LeaderFixture {
                 clock,
                 new RecordingObserver(),
                 (transaction, timeline) -> archived.add(transaction),
+                (transaction, message) -> contradictions.add(transaction + ": " + message),
                 live,
                 capacity);
         leader = newLeader(1);

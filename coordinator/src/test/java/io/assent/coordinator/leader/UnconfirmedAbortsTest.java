@@ -12,6 +12,7 @@ import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
+import io.assent.protocol.state.HeuristicOutcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -76,15 +77,19 @@ class UnconfirmedAbortsTest {
     }
 
     @Test
-    void theReportOutlastsAHeuristicReplyAndTheCacheOfRecentTransactions() {
+    void theReportOutlastsTheCacheOfRecentTransactionsUntilAHeuristicOutcomeReplacesIt() {
         TransactionId id = abort(Protocol.TWO_PHASE, member("a"));
         assertThat(reportedLater()).containsExactly(id);
-
         fixture.leader().table().clearRecent();
+        assertThat(reportedLater()).containsExactly(id);
+
         fixture.reply(new Message.Abort(id, "a", 1), new Reply.Heuristic(id, "a", HeuristicKind.COMMIT));
 
-        assertThat(reportedLater()).containsExactly(id);
-        assertThat(fixture.reader().show(id).branches().getFirst().lastError()).contains("heuristic outcome COMMIT");
+        assertThat(reportedLater()).isEmpty();
+        assertThat(fixture.reader()
+                        .open()
+                        .map(listed -> listed.situation().get().heuristics()))
+                .containsExactly(List.of(new HeuristicOutcome("a", HeuristicKind.COMMIT, false)));
     }
 
     @Test

@@ -57,7 +57,7 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
             define(ATTENTION_CODES, "AttentionCode", "AttentionView.code"),
             define(append(ATTENTION_CODES, "ANY"), "AttentionFilter", "?attention"),
             define(names(Timeline.Type.values()), "EventType", "EventView.type"),
-            define(names(HeuristicKind.values()), "HeuristicKind", "HeuristicView.kind"),
+            define(names(HeuristicKind.values()), "HeuristicKind", "HeuristicView.kind", "?kind"),
             define(names(ObservedWait.Resource.values()), "WaitResource", "*.waitsFor"),
             define(names(ActionReport.Step.values()), "ActionStep", "ActionReportEntry.step", "ActionsAction.step"),
             define(List.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED"), "BranchOutcome", "LookupAnswerItem.outcome"),

@@ -80,8 +80,20 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
         return record instanceof LogRecord.Acknowledged r && r.participants().containsAll(acknowledged);
     }
 
-    /** Returns a copy in which one more heuristic outcome counts as logged. */
-    public Acknowledgements withHeuristicLogged() {
-        return new Acknowledgements(acknowledged, heuristics, heuristicsLogged + 1);
+    /**
+     * Returns a copy in which one more heuristic outcome counts as logged. One that the leader has written without the
+     * role (L14) is added, and ends the wait for its branch.
+     */
+    public Acknowledgements withLogged(LogRecord.HeuristicReported record, CoordinatorRole role) {
+        String participant = record.participant();
+        Acknowledgements next = findHeuristic(participant) == null
+                ? withHeuristic(new HeuristicOutcome(participant, record.kind(), false))
+                : this;
+        boolean waiting = role.phase() == Phase.COMMITTING || role.phase() == Phase.ABORTING;
+        if (waiting && role.member(participant).isPresent() && !acknowledged.contains(participant)) {
+            next = next.withAcknowledged(participant);
+        }
+        return new Acknowledgements(
+                next.acknowledged, next.heuristics, Math.min(heuristicsLogged + 1, next.heuristics.size()));
     }
 }

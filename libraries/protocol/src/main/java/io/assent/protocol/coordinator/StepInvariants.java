@@ -4,6 +4,7 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Vote;
 import io.assent.protocol.message.Message;
+import io.assent.protocol.state.ContradictionException;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +28,8 @@ record StepInvariants(CoordinatorRole before, Step step) {
     private void checkOutcomeIsKept() {
         Outcome earlier = before.outcome();
         // While RECORDING, the outcome is a participant's report. It may have told an earlier leader the opposite.
-        if (earlier != null && before.phase() != Phase.RECORDING) {
-            require(!contradicts(earlier), "I2", "reverse the outcome");
+        if (earlier != null && before.phase() != Phase.RECORDING && contradicts(earlier)) {
+            throw new ContradictionException(describe("I2", "reverse the outcome"));
         }
     }
 
@@ -81,14 +82,17 @@ record StepInvariants(CoordinatorRole before, Step step) {
 
     private void require(boolean holds, String invariant, String action) {
         if (!holds) {
-            throw new IllegalStateException(
-                    "Invariant %s: transaction %s was about to %s, between %s and %s. Report this defect."
-                            .formatted(
-                                    invariant,
-                                    before.id(),
-                                    action,
-                                    before.phase(),
-                                    step.next().phase()));
+            throw new IllegalStateException(describe(invariant, action));
         }
+    }
+
+    private String describe(String invariant, String action) {
+        return "Invariant %s: transaction %s was about to %s, between %s and %s. Report this defect."
+                .formatted(
+                        invariant,
+                        before.id(),
+                        action,
+                        before.phase(),
+                        step.next().phase());
     }
 }

@@ -17,6 +17,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
+import io.assent.protocol.state.ContradictionException;
 import io.assent.protocol.state.HeuristicOutcome;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
@@ -239,8 +240,17 @@ final class PaxosTransition {
             // Another proposer is running a ballot. Run a higher one to determine the outcome.
             propose(refused.promised().roundAbove(before.place().acceptors()));
         } else {
+            count(call, reply);
+        }
+    }
+
+    private void count(AcceptorCall call, AcceptorReply reply) {
+        try {
             ballots = ballots.onReply(before.place(), call, reply);
             decideIfChosen();
+        } catch (ContradictionException e) {
+            throw new ContradictionException(
+                    "The acceptors disagree about transaction " + before.id() + ". " + e.getMessage(), e);
         }
     }
 
@@ -251,7 +261,7 @@ final class PaxosTransition {
             case SEALED -> {} // The sealing leader recovers the outcome and writes it to the log.
             case LEARNED -> {} // The outcome is about to be applied here, or another node is the leader.
             case CONTRADICTION ->
-                throw new IllegalStateException("An acceptor has accepted a conflicting value for transaction "
+                throw new ContradictionException("An acceptor has accepted a conflicting value for transaction "
                         + before.id() + ": " + rejected);
         }
     }
@@ -295,8 +305,8 @@ final class PaxosTransition {
                         }
                     }
                     case APPLIED -> {
-                        if (record instanceof LogRecord.HeuristicReported) {
-                            progress = progress.withHeuristicLogged();
+                        if (record instanceof LogRecord.HeuristicReported reported) {
+                            progress = progress.withLogged(reported, before);
                             endWhenAllAcknowledged();
                         }
                     }

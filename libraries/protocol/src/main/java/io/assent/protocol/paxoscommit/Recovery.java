@@ -4,6 +4,7 @@ import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
+import io.assent.protocol.state.ContradictionException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -26,7 +27,7 @@ public final class Recovery {
      *     acceptor list are ignored
      * @return the proposal, or null if the promises are not a majority yet
      * @throws IllegalArgumentException if the promises are for different transactions or ballots
-     * @throws IllegalStateException if two acceptors accepted different values in one ballot, which violates agreement
+     * @throws ContradictionException if two acceptors accepted different values in one ballot, which violates agreement
      */
     public static @Nullable Proposal propose(AcceptorList acceptors, Map<AcceptorId, AcceptorReply.Phase1b> promises) {
         if (!acceptors.isMajority(promises.keySet())) {
@@ -78,7 +79,7 @@ public final class Recovery {
                 highest = acceptance;
             } else if (acceptance.ballot().equals(highest.ballot())
                     && !acceptance.value().equals(highest.value())) {
-                throw new IllegalStateException("Two values were accepted in ballot " + highest.ballot() + " of "
+                throw new ContradictionException("Two values were accepted in ballot " + highest.ballot() + " of "
                         + instance + " of transaction " + id + ": " + highest.value() + " and " + acceptance.value());
             }
         }

@@ -4,6 +4,7 @@ import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
+import io.assent.protocol.state.ContradictionException;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.SortedMap;
@@ -77,7 +78,7 @@ public final class Tally {
             SortedMap<InstanceBallot, AcceptedValue> acceptedValues, InstanceBallot key, Object value, int index) {
         AcceptedValue existing = acceptedValues.getOrDefault(key, new AcceptedValue(value, 0));
         if (!existing.value().equals(value)) {
-            throw new IllegalStateException("Two values were accepted in " + key + ": " + existing.value() + " and "
+            throw new ContradictionException("Two values were accepted in " + key + ": " + existing.value() + " and "
                     + value + "; agreement has been violated");
         }
         acceptedValues.put(key, new AcceptedValue(value, existing.acceptorBits() | 1L << index));
@@ -86,7 +87,7 @@ public final class Tally {
     /**
      * Returns the chosen outcome, or null if it is not known yet.
      *
-     * @throws IllegalStateException if both outcomes are chosen; agreement has been violated and the group must stop
+     * @throws ContradictionException if both outcomes are chosen; agreement has been violated and the group must stop
      *     (Q3)
      */
     public @Nullable Outcome outcome() {
@@ -98,7 +99,7 @@ public final class Tally {
                 && registered.participants().stream()
                         .allMatch(address -> isChosen(address.participant(), BranchValue.PREPARED));
         if (aborted && committed) {
-            throw new IllegalStateException("Both COMMITTED and ABORTED were chosen: " + acceptedValues);
+            throw new ContradictionException("Both COMMITTED and ABORTED were chosen: " + acceptedValues);
         }
         if (committed) {
             return Outcome.COMMITTED;

@@ -390,7 +390,7 @@ public class GroupState {
                 && id.protocol().asksAcceptors()
                 && settled.covers(id)
                 && !transactions.contains(id)) {
-            throw new IllegalStateException("Conflicting outcomes for transaction " + id + ": the floor " + settled
+            throw new ContradictionException("Conflicting outcomes for transaction " + id + ": the floor " + settled
                     + " implies ABORTED, but a LEARNED record reports COMMITTED");
         }
         return transactions.apply(record, entryTerm, this::ownsSlotOf);

@@ -102,7 +102,7 @@ final class Transactions {
     /**
      * Stores the outcome that the acceptors chose, regardless of which leader learned it.
      *
-     * @throws IllegalStateException if a different outcome is already stored; agreement has been violated and the group
+     * @throws ContradictionException if a different outcome is already stored; agreement has been violated and the group
      *     must stop (Q3)
      */
     private ApplyResult learn(LogRecord.Learned record, long entryTerm) {
@@ -117,7 +117,7 @@ final class Transactions {
         }
         ApplyResult result = currentResult(id, current, entryTerm);
         if (result != learned) {
-            throw new IllegalStateException("Conflicting outcomes for transaction " + id + ": the log contains "
+            throw new ContradictionException("Conflicting outcomes for transaction " + id + ": the log contains "
                     + result + ", but a LEARNED record reports " + learned);
         }
         return result;

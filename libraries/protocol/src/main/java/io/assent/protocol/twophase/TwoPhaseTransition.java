@@ -313,8 +313,8 @@ final class TwoPhaseTransition {
     }
 
     private void onRecordAccepted(LogRecord.OfTransaction record) {
-        if (record instanceof LogRecord.HeuristicReported) {
-            progress = progress.withHeuristicLogged();
+        if (record instanceof LogRecord.HeuristicReported reported) {
+            progress = progress.withLogged(reported, before);
             endWhenAllAcknowledged();
         } else if (record instanceof LogRecord.Adopted && phase == Phase.ADOPTING) {
             if (enlistmentsLost) {

@@ -16,6 +16,7 @@ public final class ApiPaths {
     public static final String TRANSACTION_COMMIT = "/v1/transactions/{id}/commit";
     public static final String TRANSACTION_ABORT = "/v1/transactions/{id}/abort";
     public static final String TRANSACTION_EVENTS = "/v1/transactions/{id}/events";
+    public static final String TRANSACTION_HEURISTICS = "/v1/transactions/{id}/heuristics";
     public static final String TRANSACTION_RESOLUTION = "/v1/transactions/{id}/resolution";
     public static final String BATCH = "/v1/batch";
     public static final String LEASES = "/v1/leases";
@@ -58,6 +59,7 @@ public final class ApiPaths {
     public static final String CLUSTER_MEMBERS = "/v1/cluster/members";
     public static final String CLUSTER_PAUSE = "/v1/cluster/pause";
     public static final String CLUSTER_RESUME = "/v1/cluster/resume";
+    public static final String CLUSTER_CONTRADICTIONS = "/v1/cluster/contradictions";
     public static final String CLUSTER_PLAN = "/v1/cluster/plan";
     public static final String CLUSTER_SLOTS = "/v1/cluster/slots";
     public static final String CLUSTER_VERSION = "/v1/cluster/version";

@@ -172,20 +172,30 @@ final class InDoubtResolver {
                 world.trace().moment("peer termination decided: " + state.state());
             }
             process.settle(slot);
+        } else if (reply instanceof Reply.StateReported state) {
+            compareIfDropped(slot, new BranchEvent.PeerReplied(term, state));
+        }
+    }
+
+    private void compareIfDropped(Slot slot, BranchEvent late) {
+        if (slot.branch.mayBeDropped()) {
+            world.trace().moment("an ended branch compares a late outcome");
+            Contradictions.requireNone(slot.branch, late);
         }
     }
 
     private void learned(Slot slot, int since, Status status, @Nullable Horizon horizon) {
-        if (!process.has(slot, since)) {
-            return;
-        }
-        process.learn(horizon);
         LookupOutcome outcome = switch (status) {
             case COMMITTED -> LookupOutcome.COMMITTED;
             case ABORTED -> LookupOutcome.ABORTED;
             case EXPIRED -> LookupOutcome.EXPIRED;
             case PENDING, NEVER_ISSUED -> LookupOutcome.PENDING;
         };
+        if (!process.has(slot, since)) {
+            compareIfDropped(slot, new BranchEvent.OutcomeLearned(outcome));
+            return;
+        }
+        process.learn(horizon);
         if (!slot.isBusy()) {
             world.trace().line(process.name(), () -> "learns " + world.name(slot.branch.transaction()) + " " + outcome);
             world.trace().moment("look-up answered " + outcome);

@@ -433,6 +433,7 @@ final class LeaderProcess implements LeaderTable {
         completeEnlistments(entry, record, result == ApplyResult.Known.APPLIED ? Response.DONE : Response.REFUSED);
         OpenTransaction standing = state().open(ofTransaction.transaction());
         CoordinatorEvent event = new CoordinatorEvent.Applied(ofTransaction, result, standing);
+        Contradictions.requireNone(entry.role, event);
         advance(entry, world.hooks().lead(entry.role, event, now()), false);
     }
 
@@ -485,6 +486,9 @@ final class LeaderProcess implements LeaderTable {
         if (alive && entry != null) {
             CoordinatorEvent event = new CoordinatorEvent.Replied(message, reply);
             advance(entry, world.hooks().lead(entry.role, event, now()), false);
+        }
+        if (alive) {
+            Contradictions.requireNone(message, reply, entry == null ? null : entry.role, state());
         }
     }
 }

@@ -75,6 +75,7 @@ final class RetentionTask {
     private void look(Entry entry) {
         CoordinatorEvent event =
                 new CoordinatorEvent.StatusRead(node.state().read(entry.role().id()));
+        Contradictions.requireNone(entry.role(), event);
         Step step = world.hooks().lead(entry.role(), event, leader.now());
         if (step.next().settled()) {
             world.trace().moment("ended by records of an earlier leader");

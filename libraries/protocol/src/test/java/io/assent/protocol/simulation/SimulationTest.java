@@ -103,6 +103,7 @@ class SimulationTest {
             "look-up answered COMMITTED",
             "look-up of a branch outside the decision answered ABORTED",
             "nobody knows whether a batch was appended",
+            "an ended branch compares a late outcome",
             "notice LATE_PREPARE",
             "notice STALE_TERM",
             "participant restarted between two calls",

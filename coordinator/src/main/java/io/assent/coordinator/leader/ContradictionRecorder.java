@@ -1,0 +1,173 @@
+package io.assent.coordinator.leader;
+
+import io.assent.protocol.HeuristicKind;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.coordinator.CoordinatorEvent;
+import io.assent.protocol.coordinator.CoordinatorRole;
+import io.assent.protocol.coordinator.OutcomeComparison;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.Reply;
+import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.HeuristicOutcome;
+import io.assent.protocol.state.LogRecord;
+import io.assent.protocol.state.OpenTransaction;
+import io.assent.protocol.state.TransactionStatus;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the contradictions that reach a leader (rules L14 and L15).
+ *
+ * <p>A role logs a heuristic outcome only if it is the reply for which the role is waiting. This class logs all others,
+ * such as that of a transaction that the leader has finished or only presumes aborted. It works in steps: each one waits
+ * for the records in flight, reads the state, and writes the record that is still missing.
+ *
+ * <p>Confined to the group's event loop.
+ */
+final class ContradictionRecorder {
+
+    /** A report needs at most two records. The other steps allow for a barrier that overtakes one of them. */
+    private static final int MAX_STEPS = 8;
+
+    private static final int MAX_HEURISTICS_PER_TRANSACTION = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ContradictionRecorder.class);
+
+    private final Leader.Context context;
+    private final TransactionTable table;
+    private final AppendPipeline pipeline;
+    private final Outbox outbox;
+
+    ContradictionRecorder(Leader.Context context, TransactionTable table, AppendPipeline pipeline, Outbox outbox) {
+        this.context = context;
+        this.table = table;
+        this.pipeline = pipeline;
+        this.outbox = outbox;
+    }
+
+    /** Records it if the event shows another outcome in the replicated state than the role has. */
+    void compareWithState(CoordinatorRole role, CoordinatorEvent event) {
+        Outcome stored = OutcomeComparison.oppositeInState(role, event);
+        if (stored != null) {
+            context.settings()
+                    .contradictions()
+                    .add(role.id(), "The leader has reported " + role.outcome() + ", but the log has " + stored + ".");
+        }
+    }
+
+    /** Records the heuristic outcome that a reply shows, if any. The role must have received the reply first. */
+    void compareWithReply(Message sent, Reply reply) {
+        HeuristicKind kind = OutcomeComparison.heuristicIn(sent, reply, () -> outcomeOf(sent.transaction()));
+        if (kind != null) {
+            report(new Request.ReportHeuristic(
+                    new LogRecord.HeuristicReported(sent.transaction(), sent.branch(), kind),
+                    new CompletableFuture<>()));
+        }
+    }
+
+    /** Stores a heuristic outcome, and responds once it is applied. */
+    void report(Request.ReportHeuristic request) {
+        LogRecord.HeuristicReported record = request.record();
+        Outcome outcome = outcomeOf(record.transaction());
+        if (outcome != null && !isStored(record)) {
+            LOG.error(
+                    "A branch has a heuristic outcome. See \"A branch needs manual intervention\" in the runbook:"
+                            + " transaction={} branch={} heuristic={} outcome={}",
+                    record.transaction(),
+                    record.participant(),
+                    record.kind(),
+                    outcome);
+        }
+        awaitLog(request, MAX_STEPS);
+    }
+
+    private void awaitLog(Request.ReportHeuristic request, int stepsLeft) {
+        CompletableFuture<LeaderResponse> barrier = new CompletableFuture<>();
+        // The event loop completes the barrier, and so runs this callback.
+        var _ = barrier.thenAccept(result -> {
+            if (result instanceof LeaderResponse.Barrier && writeNextRecord(request.record(), stepsLeft)) {
+                awaitLog(request, stepsLeft - 1);
+            } else {
+                request.response().complete(result);
+            }
+        });
+        pipeline.addBarrier(barrier);
+    }
+
+    /** Returns false if nothing is left to do, because the report is stored or the log cannot store it. */
+    private boolean writeNextRecord(LogRecord.HeuristicReported record, int stepsLeft) {
+        if (isStored(record)) {
+            return false;
+        }
+        TransactionId id = record.transaction();
+        Outcome outcome = outcomeOf(id);
+        if (outcome == null || stepsLeft == 0 || storedHeuristics(id).size() >= MAX_HEURISTICS_PER_TRANSACTION) {
+            context.settings()
+                    .contradictions()
+                    .add(
+                            id,
+                            record.participant() + " reports the heuristic outcome " + record.kind()
+                                    + ", which the log cannot store. The transaction's outcome is "
+                                    + (outcome == null ? "undecided or has expired." : outcome + "."));
+            return false;
+        }
+        if (!id.protocol().asksAcceptors() || !(state().read(id) instanceof TransactionStatus.Absent)) {
+            stopSendingTo(id, record.participant());
+            pipeline.add(record);
+        } else if (outcome == Outcome.ABORTED) {
+            // HEURISTIC applies only after LEARNED, which an abort without a ballot never gets otherwise (Q3).
+            pipeline.add(new LogRecord.Learned(id, List.of(), Outcome.ABORTED, context.now()));
+        }
+        return true;
+    }
+
+    private void stopSendingTo(TransactionId id, String participant) {
+        TransactionTable.Entry entry = table.get(id);
+        if (entry != null) {
+            outbox.withdraw(entry.role(), participant::equals);
+        }
+        TransactionTable.Entry unconfirmed = table.unconfirmedAborts().get(id);
+        if (unconfirmed != null) {
+            table.unconfirmedAborts().confirm(unconfirmed, participant);
+        }
+    }
+
+    /** Returns whether the state has a heuristic outcome of the branch, or this leader remembers its resolution. */
+    private boolean isStored(LogRecord.HeuristicReported record) {
+        TransactionTable.Entry entry = table.getOrRecent(record.transaction());
+        boolean resolved = entry != null
+                && entry.role().progress().heuristics().stream()
+                        .anyMatch(
+                                known -> known.resolved() && known.participant().equals(record.participant()));
+        return resolved
+                || storedHeuristics(record.transaction()).stream()
+                        .anyMatch(known -> known.participant().equals(record.participant()));
+    }
+
+    private List<HeuristicOutcome> storedHeuristics(TransactionId id) {
+        OpenTransaction open = state().open(id);
+        return open == null ? List.of() : open.heuristics();
+    }
+
+    private @Nullable Outcome outcomeOf(TransactionId id) {
+        TransactionTable.Entry entry = table.get(id);
+        if (entry != null) {
+            return entry.role().outcome();
+        }
+        return switch (new GroupReader(state(), table, context.settings().clock())
+                .outcome(id)
+                .status()) {
+            case COMMITTED -> Outcome.COMMITTED;
+            case ABORTED -> Outcome.ABORTED;
+            case PENDING, EXPIRED, NEVER_ISSUED -> null;
+        };
+    }
+
+    private GroupState state() {
+        return context.log().state();
+    }
+}
