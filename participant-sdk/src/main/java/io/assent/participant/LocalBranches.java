@@ -1,5 +1,6 @@
 package io.assent.participant;
 
+import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -98,6 +99,12 @@ public interface LocalBranches {
      *     coordinator's request
      */
     List<BranchMember> prepare(TransactionContext context);
+
+    /**
+     * Reports that the transaction has committed with a branch that has not acknowledged that yet. Does nothing if the
+     * participant is not one of this service's.
+     */
+    default void expectCommit(TransactionId transaction, String participant) {}
 
     /** Rolls back the service's own work in the transaction, prepared or not. Does nothing if there is none. */
     void rollBack(TransactionContext context);

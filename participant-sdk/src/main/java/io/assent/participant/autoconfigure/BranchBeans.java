@@ -6,11 +6,13 @@ import io.assent.participant.Ledger;
 import io.assent.participant.internal.action.UnhandledActions;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRecovery;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.participant.internal.xa.branch.CommitGate;
+import io.assent.participant.internal.xa.branch.ContradictionReporter;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.HorizonTracker;
 import io.assent.participant.internal.xa.branch.IncarnationTracker;
@@ -20,12 +22,14 @@ import io.assent.participant.internal.xa.branch.ParticipantIdentity;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import io.assent.participant.internal.xa.branch.WaitReporter;
+import io.assent.participant.internal.xa.http.HeuristicsClient;
 import io.assent.participant.internal.xa.spring.ResourceBinding;
 import io.assent.participant.internal.xa.spring.XaParticipant;
 import io.assent.participant.internal.xa.store.ParticipantTables;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -50,6 +54,7 @@ final class BranchBeans extends ParticipantBeanRegistrar {
                 recipe(XaParticipant.class, () -> xaParticipant(participant)),
                 recipe(BranchRecovery.class, () -> recovery(participant)),
                 recipe(WaitReporter.class, () -> waitReporter(participant)),
+                recipe(ContradictionReporter.class, () -> contradictionReporter(participant)),
                 // The two steps of a shutdown are separate beans, because they stop in different life cycle phases.
                 recipe(BranchDrain.AfterRequests.class, () -> participant.get(BranchDrain.class).new AfterRequests()),
                 recipe(BranchDrain.class, () -> drain(participant)));
@@ -172,6 +177,20 @@ final class BranchBeans extends ParticipantBeanRegistrar {
                 participant.id(),
                 participant.get(ParticipantDatabase.Opened.class).waits(),
                 participant.shared(CoordinatorClient.class));
+    }
+
+    /** The client is created for the first report, which most services never send. */
+    private static ContradictionReporter contradictionReporter(ParticipantBeans participant) {
+        Supplier<TextRequests> requests = SingletonSupplier.of(() -> {
+            InitiatorProperties properties = participant.shared(InitiatorProperties.class);
+            return InitiatorAutoConfiguration.restClient(
+                            participant.shared(CoordinatorClient.class),
+                            properties,
+                            participant.shared(ServiceSecurity.class))
+                    .textRequests(properties.initiator().requestTimeout());
+        });
+        return new ContradictionReporter(
+                participant.id(), participant.get(NoticeCounters.class), new HeuristicsClient(requests));
     }
 
     private static BranchDrain drain(ParticipantBeans participant) {

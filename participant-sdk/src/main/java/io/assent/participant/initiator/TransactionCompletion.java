@@ -13,6 +13,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionView;
 import io.assent.protocol.wire.AbortLabel;
@@ -213,7 +214,7 @@ final class TransactionCompletion {
             TransactionView committed =
                     observe("commit", () -> coordinators.commit(transaction, state.commitMembers(), until));
             state.committed();
-            MixedOutcomes.throwIfUnresolved(committed);
+            checkBranches(transaction, committed);
             status = TransactionSynchronization.STATUS_COMMITTED;
         } catch (TransactionAbortedException e) {
             status = TransactionSynchronization.STATUS_ROLLED_BACK;
@@ -223,6 +224,16 @@ final class TransactionCompletion {
                     : AbortExplanation.explain(e, context, coordinators);
         } catch (CoordinatorRefusedException e) {
             resolveRejectedCommit(transaction, e, until);
+        }
+    }
+
+    /** Fails for a heuristic outcome, and tells this service's unfinished branches what the initiator was told. */
+    private void checkBranches(TransactionId transaction, TransactionView committed) {
+        MixedOutcomes.throwIfUnresolved(committed);
+        for (BranchView branch : committed.branches()) {
+            if ("PREPARED".equals(branch.state()) || "PRE_COMMITTED".equals(branch.state())) {
+                local.expectCommit(transaction, branch.participant());
+            }
         }
     }
 
@@ -246,7 +257,7 @@ final class TransactionCompletion {
                     transaction, state, rejection.problem().current());
         }
         state.committed();
-        lookUp(transaction).ifPresent(MixedOutcomes::throwIfUnresolved);
+        lookUp(transaction).ifPresent(committed -> checkBranches(transaction, committed));
         status = TransactionSynchronization.STATUS_COMMITTED;
     }
 

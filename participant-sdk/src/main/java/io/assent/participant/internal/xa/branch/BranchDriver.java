@@ -5,8 +5,10 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.participant.BranchAction;
+import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchStep;
+import io.assent.protocol.participant.Notice;
 import io.assent.protocol.participant.ParticipantBranch;
 import java.util.List;
 import java.util.function.Supplier;
@@ -18,7 +20,7 @@ import org.springframework.transaction.annotation.Isolation;
  * and returns them as actions. This class holds the current state and executes those actions. Most of them run on the
  * resource, which is the database.
  *
- * <p>Any thread may call {@link #state()} and {@link #canCommit}. The other methods need the branch's lock.
+ * <p>Any thread may call {@link #state()}, {@link #canCommit} and {@link #expectCommit}. The other methods need the branch's lock.
  */
 final class BranchDriver {
 
@@ -46,6 +48,8 @@ final class BranchDriver {
 
     /** Volatile, so that a reader does not wait for the lock, which is held during calls to the resource. */
     private volatile ParticipantBranch state;
+
+    private volatile boolean expectsCommit;
 
     /** The isolation level that the latest unit has requested, with which the branch is opened. */
     private Isolation isolation = Isolation.DEFAULT;
@@ -75,6 +79,11 @@ final class BranchDriver {
         return state.explanation() == null;
     }
 
+    /** Records that the initiator was told that this branch commits, so that a rollback is a contradiction. */
+    void expectCommit() {
+        expectsCommit = true;
+    }
+
     void setIsolation(Isolation isolation) {
         this.isolation = isolation;
     }
@@ -90,7 +99,14 @@ final class BranchDriver {
         BranchAction response = runStateMachine(event);
         timers.stateChanged(before, state);
         collaborators.recentAborts().record(state, response);
+        if (expectsCommit && isAborted(state) && !isAborted(before)) {
+            collaborators.notices().record(transaction, Notice.ABORT_AFTER_REPORTED_COMMIT);
+        }
         return response;
+    }
+
+    private static boolean isAborted(ParticipantBranch branch) {
+        return branch.condition() instanceof BranchCondition.Aborted;
     }
 
     /**

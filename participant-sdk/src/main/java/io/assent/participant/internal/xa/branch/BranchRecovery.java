@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -147,9 +149,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
                     branch.transaction());
             branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED));
             // A branch that has voted early is prepared, and ignores that event.
-            if (branch.isInDoubt()) {
-                branch.dispatch(new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
-            }
+            branch.dispatch(new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
         });
     }
 
@@ -272,7 +272,12 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
             return;
         }
-        response.outcomes().forEach(this::applyOutcome);
+        // These objects receive the outcomes even if they have ended meanwhile, so that they compare them (rule P16).
+        Map<LookupRequest.Item, LiveBranch> asked = new HashMap<>();
+        due.forEach(branch -> asked.put(branch.lookupItem(), branch));
+        response.outcomes()
+                .forEach(item ->
+                        applyOutcome(item, asked.get(new LookupRequest.Item(item.transaction(), item.branch()))));
         horizons.accept(response.horizons());
     }
 
@@ -298,12 +303,12 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         recipients.forEach(branch -> dispatch(branch, event));
     }
 
-    /** Passes an outcome to its branch, unless this release does not know it, or it is another participant's. */
-    private void applyOutcome(LookupAnswer.Item item) {
+    /** Passes an outcome to its branch, unless this release does not know it, or no branch has asked for it. */
+    private void applyOutcome(LookupAnswer.Item item, @Nullable LiveBranch branch) {
         Optional<LookupOutcome> outcome = Arrays.stream(LookupOutcome.values())
                 .filter(known -> known.name().equals(item.outcome()))
                 .findFirst();
-        if (outcome.isEmpty() || !item.branch().equals(branches.participant())) {
+        if (outcome.isEmpty() || branch == null) {
             return;
         }
         LOG.info(
@@ -313,7 +318,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         BranchEvent event = outcome.get() == LookupOutcome.PENDING
                 ? new BranchEvent.OutcomeNotLearned(/* coordinatorReachable= */ true)
                 : new BranchEvent.OutcomeLearned(outcome.get());
-        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> dispatch(branch, event));
+        dispatch(branch, event);
     }
 
     /** Stops scheduling new rounds, and waits a limited time for running tasks without interrupting them. */

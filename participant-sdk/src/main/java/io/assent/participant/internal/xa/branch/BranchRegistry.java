@@ -7,6 +7,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchEvent;
+import io.assent.protocol.participant.Notice;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.ReadOnlyVotes;
 import io.micrometer.observation.ObservationRegistry;
@@ -216,6 +217,18 @@ public final class BranchRegistry implements AutoCloseable {
                 .getNow(Optional.empty());
         if (reply.isEmpty()) {
             LOG.info("The rollback of a branch has been deferred: transaction={}", transaction);
+        }
+    }
+
+    /**
+     * Records that the initiator in this process was told that the branch commits. If the branch has rolled back, or does
+     * so later, it has met two outcomes (rule P16).
+     */
+    public void expectCommit(TransactionId transaction) {
+        // In this order, because a branch that is rolling back records its tombstone before it reads the expectation.
+        find(transaction).ifPresent(LiveBranch::expectCommit);
+        if (recentAborts.hasTombstone(transaction)) {
+            collaborators.notices().record(transaction, Notice.ABORT_AFTER_REPORTED_COMMIT);
         }
     }
 

@@ -381,13 +381,19 @@ public final class LiveBranch {
         });
     }
 
-    /** Processes an event that needs no reply. */
+    /** Processes an event that needs no reply. A dropped branch only compares a late outcome with its own (rule P16). */
     void dispatch(BranchEvent event) {
         runWithLock(() -> {
             if (!dropped) {
                 perform(event);
+            } else if (event instanceof BranchEvent.OutcomeLearned || event instanceof BranchEvent.PeerReplied) {
+                driver.process(event);
             }
         });
+    }
+
+    void expectCommit() {
+        driver.expectCommit();
     }
 
     /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */

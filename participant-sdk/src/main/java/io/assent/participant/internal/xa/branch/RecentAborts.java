@@ -5,6 +5,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchAction;
+import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.transport.RemoteText;
 import java.util.HashSet;
@@ -34,11 +35,18 @@ final class RecentAborts {
     private static final class Entry {
         private final Set<String> loggedReasons = new HashSet<>();
         private @Nullable String reason;
+        private boolean hasTombstone;
     }
 
     /** Returns why the transaction's branch was rolled back, if the reason is still known. */
     synchronized Optional<String> of(TransactionId transaction) {
         return Optional.ofNullable(entries.get(transaction)).map(entry -> entry.reason);
+    }
+
+    /** Returns whether this instance has rolled back the transaction's branch and seen its tombstone. */
+    synchronized boolean hasTombstone(TransactionId transaction) {
+        Entry entry = entries.get(transaction);
+        return entry != null && entry.hasTombstone;
     }
 
     /**
@@ -60,6 +68,7 @@ final class RecentAborts {
             if (reason != null) {
                 entry.reason = reason;
             }
+            entry.hasTombstone |= branch.condition() instanceof BranchCondition.Aborted;
             shouldLog = replyReason != null && entry.loggedReasons.add(replyReason);
         }
         if (shouldLog) {

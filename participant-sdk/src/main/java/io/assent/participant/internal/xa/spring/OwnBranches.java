@@ -8,6 +8,7 @@ import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
+import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -156,6 +157,15 @@ public record OwnBranches(
      */
     private static boolean leaderMustSendPrepare(TransactionContext context) {
         return ContextState.of(context).commitMembers().stream().anyMatch(member -> member.vote() == null);
+    }
+
+    @Override
+    public void expectCommit(TransactionId transaction, String participant) {
+        for (XaParticipant own : units.participants().all()) {
+            if (own.id().equals(participant)) {
+                own.expectCommit(transaction);
+            }
+        }
     }
 
     /**

@@ -69,6 +69,11 @@ public final class XaParticipant {
         return drain;
     }
 
+    /** Records that the initiator was told that this participant's branch commits. */
+    void expectCommit(TransactionId transaction) {
+        branches.expectCommit(transaction);
+    }
+
     ResourceBinding binding() {
         return binding;
     }
