@@ -235,6 +235,38 @@ tests:
           - {value: 1, labels: '{alertname="AssentActionStuck", participant="bank-a"}'}
           - {value: 1, labels: '{alertname="AssentOperatorMustLook", participant="bank-a"}'}
 
+  - name: a heuristic outcome fires until it is resolved, unless it lasts for a single scrape
+    interval: 10s
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
+      - {series: 'assent_attention{job="assent", instance="n1", group="0", code="heuristic"}', values: '0x5 1x23 0x30'}
+      - {series: 'assent_attention{job="assent", instance="n1", group="1", code="heuristic"}', values: '0x11 1 0x47'}
+      - {series: 'assent_attention{job="assent", instance="n1", group="2", code="slow"}', values: '1x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 50s, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, group, severity) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentHeuristicOutcome", group="0", severity="critical"}'}
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 7m, exp_samples: [{value: 0, labels: '{}'}]}
+
+  - name: a contradiction fires at once, and for an hour after the last node that lists it has restarted
+    interval: 1m
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x80'}
+      - {series: 'assent_contradictions{job="assent", instance="n1"}', values: '0x80'}
+      - {series: 'assent_contradictions{job="assent", instance="n2"}', values: '0x4 1x4 0x70'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 4m, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: &contradiction
+          - {value: 1, labels: '{alertname="AssentContradiction", severity="critical"}'}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: *contradiction
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 75m, exp_samples: [{value: 0, labels: '{}'}]}
+
   - name: every node stops responding, and service discovery later drops the targets
     interval: 30s
     input_series:

@@ -78,6 +78,25 @@ groups:
           description: "A transaction has been in doubt for more than two minutes, counted from its start."
           runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
+      # Resolving a committed transaction's branch as ABORTED raises the gauge for a moment, which "for" ignores.
+      - alert: AssentHeuristicOutcome
+        expr: max by (job, group) (assent_attention{code="heuristic"}) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} transactions in group {{ $labels.group }} have a branch that contradicts their outcome, or may do so."
+          description: "A participant has met two outcomes of a transaction, or cannot complete its branch as decided, and no operator has resolved that."
+          runbook: docs/operating/runbook.md#a-branch-needs-manual-intervention
+
+      # A node keeps its contradictions for a day, but only in memory. The range bridges its restart.
+      - alert: AssentContradiction
+        expr: max by (job) (max_over_time(assent_contradictions[1h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A coordinator has met a contradiction, so a decision may have been lost. \"assent status\" names the node."
+          description: "A coordinator has met two outcomes of a transaction, or a leader that lacks committed entries."
+          runbook: docs/operating/runbook.md#a-coordinator-has-met-a-contradiction
+
       - alert: AssentRollbackUnconfirmed
         expr: max by (job, group) (assent_attention{code="waits_for_rollback"}) > 0
         for: 1m

@@ -6,6 +6,7 @@ import io.assent.cli.output.ExitCode;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.ClusterView.FailedConnection;
 import io.assent.protocol.api.ClusterView.Failover;
+import io.assent.protocol.api.ContradictionsView;
 import io.assent.protocol.api.MeasurementsView;
 import io.assent.protocol.api.MissingNodeView;
 import java.util.List;
@@ -144,6 +145,22 @@ class StatusTest {
                 .contains("2 transactions need attention: WAITS_FOR_ACK at bank-b", "1 saga needs attention: STUCK")
                 .doesNotContain("healthy");
         assertThat(node.run("status -o json").json("/attention/1")).contains("assent sagas list --attention");
+    }
+
+    @Test
+    void namesTheContradictionsOfNodesEvenWithoutALeader() {
+        roles("UNKNOWN", "FOLLOWER");
+        node.respond(
+                "GET /v1/cluster/contradictions",
+                200,
+                new ContradictionsView(List.of(
+                        new ContradictionsView.Entry("n1", "2026-03-14T09:26:53.589Z", null, "The node has stopped."),
+                        new ContradictionsView.Entry("n2", "2026-03-14T09:26:51.589Z", "t7", "Two outcomes."))));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .contains(
+                        "n1 has met a contradiction. The node has stopped.",
+                        "n2 has met a contradiction in transaction t7. Two outcomes.");
     }
 
     @Test

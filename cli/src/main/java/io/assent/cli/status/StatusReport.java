@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The result of {@code assent status}. A null value is unknown.
  *
  * @param problems the reasons why the cluster is not healthy, each with its remedy
- * @param attention the transactions and sagas that need an operator, or that could not be checked
+ * @param attention the contradictions, transactions and sagas that need an operator, or that could not be checked
  */
 record StatusReport(
         boolean healthy,

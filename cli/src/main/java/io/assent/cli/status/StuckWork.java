@@ -4,6 +4,7 @@ import io.assent.cli.client.ApiClient;
 import io.assent.cli.client.Request;
 import io.assent.cli.output.CommandException;
 import io.assent.protocol.api.AttentionView;
+import io.assent.protocol.api.ContradictionsView;
 import io.assent.protocol.api.FoundTransactionView;
 import io.assent.protocol.api.SagasView;
 import io.assent.protocol.api.TransactionsView;
@@ -14,18 +15,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Summarizes the transactions and sagas that need an operator, and says which could not be checked. */
+/** Summarizes the contradictions, transactions and sagas that need an operator, and says which could not be checked. */
 record StuckWork(ApiClient client) {
 
     private static final String QUERY = "?attention=ANY&limit=500";
     private static final int SAGA_CLUSTER_VERSION = 3;
 
     List<String> find(StatusReport cluster) {
+        List<String> findings = new ArrayList<>(check("Contradictions", this::contradictions));
         if (cluster.groups().stream().anyMatch(group -> group.leader() == null)) {
             // A search would wait for the leader.
-            return List.of("Transactions and sagas were not checked, because a leader is unknown.");
+            findings.add("Transactions and sagas were not checked, because a leader is unknown.");
+            return List.copyOf(findings);
         }
-        List<String> findings = new ArrayList<>(check("Transactions", this::transactions));
+        findings.addAll(check("Transactions", this::transactions));
         if (cluster.version() == null || cluster.version() >= SAGA_CLUSTER_VERSION) {
             findings.addAll(check("Sagas", this::sagas));
         }
@@ -38,6 +41,18 @@ record StuckWork(ApiClient client) {
         } catch (CommandException e) {
             return List.of(subject + " could not be checked. " + e.getMessage());
         }
+    }
+
+    private List<String> contradictions() {
+        return client
+                .send(Request.get(ApiPaths.CLUSTER_CONTRADICTIONS))
+                .as(ContradictionsView.class)
+                .contradictions()
+                .stream()
+                .map(entry -> entry.node() + " has met a contradiction"
+                        + (entry.transaction() == null ? "" : " in transaction " + entry.transaction()) + ". "
+                        + entry.message() + " See \"A coordinator has met a contradiction\" in the runbook.")
+                .toList();
     }
 
     private List<String> transactions() {
