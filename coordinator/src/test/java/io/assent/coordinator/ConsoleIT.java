@@ -239,6 +239,7 @@ class ConsoleIT {
             follower.post("/v1/transactions/" + id + "/abort", "{'message':'" + message + "'}", BEARER)
                     .expect(200);
         }
+        browser.emulate(1100, false); // A narrow window collapses the search form.
         browser.open(follower.url() + "/console/");
         enter(SECRET);
         browser.awaitText("Top abort reasons");

@@ -164,6 +164,11 @@ class Hooks {
         return false;
     }
 
+    /** Whether the read that precedes the abort of a prepared THREE_PHASE branch takes time, and can fail. */
+    boolean delaysReadBeforeAbort() {
+        return false;
+    }
+
     /** Whether the response to a begin request with an idempotency key waits until its record is applied. */
     boolean awaitsKeyedBegin() {
         return true;

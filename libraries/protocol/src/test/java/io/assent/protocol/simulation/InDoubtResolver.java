@@ -8,8 +8,10 @@ import io.assent.protocol.participant.BranchAction;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
+import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.Facts;
 import io.assent.protocol.participant.Notice;
+import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
 import io.assent.protocol.simulation.ParticipantProcess.Slot;
 import io.assent.protocol.state.Horizon;
@@ -31,6 +33,32 @@ final class InDoubtResolver {
         this.process = process;
         this.world = world;
         this.scheduler = world.scheduler();
+    }
+
+    /**
+     * Takes a step of a branch. Unless the hooks delay it, the read before an abort (P16) passes at once if the database
+     * has no commit decision for it to find.
+     */
+    BranchStep participate(ParticipantBranch branch, BranchEvent event) {
+        BranchStep step = world.hooks().participate(branch, event);
+        boolean passes = readsBeforeAbort(step)
+                && !world.hooks().delaysReadBeforeAbort()
+                && process.database().known(branch.transaction()) == null;
+        return passes ? world.hooks().participate(step.next(), BranchEvent.FactsRead.of(Facts.PREPARED)) : step;
+    }
+
+    private static boolean readsBeforeAbort(BranchStep step) {
+        PendingOperation operation = step.next().operation();
+        return operation != null
+                && step.actions().contains(new BranchAction.ReadFacts(false))
+                && step.next().condition() instanceof BranchCondition.Prepared prepared
+                && switch (operation.cause()) {
+                    case PendingOperation.Learned learned -> !learned.committed();
+                    // An unverified branch reads its facts for any message.
+                    case PendingOperation.IncomingMessage incoming ->
+                        incoming.message() instanceof Message.Abort && !prepared.unverified();
+                    default -> false;
+                };
     }
 
     /** Starts the lookups and the pre-commit timer if the branch needs them. */

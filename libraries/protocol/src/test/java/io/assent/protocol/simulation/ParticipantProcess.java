@@ -394,7 +394,7 @@ final class ParticipantProcess {
 
     void feed(Slot slot, BranchEvent event) {
         PendingOperation operation = slot.branch.operation();
-        BranchStep step = readOnlyVotes.on(slot.branch, event, world.hooks()::participate);
+        BranchStep step = readOnlyVotes.on(slot.branch, event, resolver::participate);
         slot.answersPreCommit = event instanceof BranchEvent.MessageReceived received
                 ? received.message() instanceof Message.PreCommit
                 : operation != null

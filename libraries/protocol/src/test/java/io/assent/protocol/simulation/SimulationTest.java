@@ -158,14 +158,19 @@ class SimulationTest {
         }
     }
 
-    /** Real leaders delay these records. The other tests do not, so that their seeds keep producing the same runs. */
+    /** Real processes have these delays. The other tests omit them, so that their seeds keep producing the same runs. */
     @Test
     @SystemTest
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
-    void invariantsHoldWhenNonUrgentLogRecordsAreDelayedForBatching() {
+    void invariantsHoldWhenNonUrgentLogRecordsAndTheReadBeforeAnAbortAreDelayed() {
         List<Runs.Outcome> outcomes = Runs.all(FIRST, 2_000, () -> new Hooks() {
             @Override
             boolean delaysNonUrgentRecords() {
+                return true;
+            }
+
+            @Override
+            boolean delaysReadBeforeAbort() {
                 return true;
             }
         });

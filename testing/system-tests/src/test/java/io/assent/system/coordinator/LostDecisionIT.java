@@ -23,6 +23,7 @@ import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -123,7 +124,8 @@ class LostDecisionIT {
     private void restartFromCopy(Server coordinator) throws IOException {
         Path data = directory.resolve("coordinator");
         coordinator.stop(Timeouts.CONDITION);
-        Files.move(data.resolve(HISTORY), directory.resolve("copy").resolve(HISTORY));
+        Files.move(
+                data.resolve(HISTORY), directory.resolve("copy").resolve(HISTORY), StandardCopyOption.REPLACE_EXISTING);
         Directories.delete(data);
         Files.move(directory.resolve("copy"), data);
         coordinator.start();
