@@ -133,6 +133,11 @@ class FakeCoordinator {
     }
 
     @Bean
+    FakeHeap heap() {
+        return new FakeHeap();
+    }
+
+    @Bean
     SteadyClock steadyClock() {
         return new SteadyClock();
     }

@@ -17,6 +17,9 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,17 +33,18 @@ import org.springframework.context.ApplicationContext;
 @SystemTest
 class OverloadTest {
 
-    private static final int PERMITS =
-            (int) Math.max(1_024, Runtime.getRuntime().maxMemory() / (512 * 1024));
+    private static final int PERMITS = (int) (Runtime.getRuntime().maxMemory() / (512 * 1024));
 
     private final FakeGroup group;
     private final Api api;
+    private final FakeHeap heap;
     private final Executor server;
     private final MeterRegistry meters;
 
     OverloadTest(FakeGroup group, Api api, ApplicationContext context) {
         this.group = group;
         this.api = api;
+        this.heap = context.getBean(FakeHeap.class);
         this.meters = context.getBean(MeterRegistry.class);
         TomcatWebServer tomcat = (TomcatWebServer) ((WebServerApplicationContext) context).getWebServer();
         server = tomcat.getTomcat().getConnector().getProtocolHandler().getExecutor();
@@ -128,6 +132,92 @@ class OverloadTest {
             unblock.complete(true);
         }
         awaitRecovery();
+    }
+
+    @AfterEach
+    void emptyTheHeap() {
+        heap.fillTo(0);
+        heap.setFree(Long.MAX_VALUE);
+    }
+
+    private String committedTransaction() {
+        TransactionId id = group.issue();
+        group.respondWith(new LeaderResponse.Shown(
+                FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
+        return "/v1/transactions/" + id;
+    }
+
+    private String abortedTransaction() {
+        TransactionId id = group.issue();
+        group.respondWith(
+                new LeaderResponse.Shown(FakeGroup.transaction(id, Transaction.State.ABORTED, Outcome.ABORTED), true));
+        return "/v1/transactions/" + id;
+    }
+
+    private static String branch(int number) {
+        return "{'participant':'p" + number + "','endpoint':'http://127.0.0.1:1/assent'}";
+    }
+
+    private static String commitOf(int branches) {
+        return IntStream.range(0, branches)
+                .mapToObj(OverloadTest::branch)
+                .collect(Collectors.joining(",", "{'branches':[", "]}"));
+    }
+
+    @Test
+    void aFillingHeapRejectsLargeCommitsThenEnlistmentsThenCommitsButNoAborts() {
+        String transaction = committedTransaction();
+        heap.fillTo(61);
+        api.post(transaction + "/commit", commitOf(128)).expect(ProblemType.OVERLOADED);
+
+        heap.fillTo(89);
+        api.post(transaction + "/branches", branch(1)).expect(ProblemType.OVERLOADED);
+        api.post("/v1/waits", WaitReports.report("bank-a")).expect(ProblemType.OVERLOADED);
+        assertThat(group.requests()).isEmpty();
+        api.post(transaction + "/commit", commitOf(2)).expect(200);
+
+        heap.fillTo(92);
+        api.post(transaction + "/commit", commitOf(2)).expect(ProblemType.OVERLOADED);
+        api.post(transaction + "/commit", "{}").expect(ProblemType.OVERLOADED);
+        api.post(abortedTransaction() + "/abort", commitOf(2)).expect(200);
+    }
+
+    @Test
+    void keepsTheLastPermitsForRequestsThatDoNotWaitForParticipants() {
+        String transaction = abortedTransaction();
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
+        AtomicInteger running = new AtomicInteger();
+        int blocked = PERMITS * 31 / 32;
+        try {
+            for (int i = 0; i < blocked; i++) {
+                server.execute(() -> {
+                    running.incrementAndGet();
+                    unblock.join();
+                });
+            }
+            await().atMost(Duration.ofMinutes(1)).until(() -> running.get() == blocked);
+
+            api.post(transaction + "/commit", "{}").expect(ProblemType.OVERLOADED);
+            api.post(transaction + "/abort", "{}").expect(200);
+        } finally {
+            unblock.complete(true);
+        }
+        awaitRecovery();
+    }
+
+    @Test
+    void rejectsALargeBodyForWhichTheHeapHasNoRoomAndReleasesTheMemoryOfEveryBody() {
+        String commit = committedTransaction() + "/commit";
+        String large = "{" + " ".repeat(1_000_000) + "}";
+        heap.setFree(0);
+        api.post(commit, large).expect(ProblemType.OVERLOADED);
+        api.post(commit, "{}").expect(200);
+
+        heap.setFree(40L << 20); // Room for one such body.
+        for (int i = 0; i < 3; i++) {
+            awaitIdleServer();
+            api.post(commit, large).expect(200);
+        }
     }
 
     @ParameterizedTest

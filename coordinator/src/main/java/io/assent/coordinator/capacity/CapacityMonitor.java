@@ -4,8 +4,6 @@ import io.assent.coordinator.leader.LeaderResponse.Shortage;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.routing.HostedGroups;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,15 +28,13 @@ final class CapacityMonitor implements DisposableBean {
     private static final long CHECK_MILLIS = 100;
     private static final long PEER_MILLIS = 2_000;
     private static final long HANDOVER_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long MB = 1024 * 1024;
 
-    private final CapacityProperties properties;
     private final String self;
     private final HostedGroups groups;
     private final RaftNode node;
     private final PeerDisks peers;
     private final Shortages shortages;
-    private final HeapGuard guard;
+    private final HeapMonitor heap;
 
     /** Has a second thread, so that a concurrent collection does not delay the disk checks. */
     private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(
@@ -47,36 +43,18 @@ final class CapacityMonitor implements DisposableBean {
     private long nextHandoverAt = System.nanoTime();
     private Set<String> lowAtLastHandover = Set.of();
 
-    CapacityMonitor(
-            HostedGroups groups,
-            RaftNode node,
-            PeerDisks peers,
-            Shortages shortages,
-            CapacityProperties properties,
-            MeterRegistry meters) {
-        this.properties = properties;
+    CapacityMonitor(HostedGroups groups, RaftNode node, PeerDisks peers, Shortages shortages, HeapMonitor heap) {
         this.self = peers.self();
         this.groups = groups;
         this.node = node;
         this.peers = peers;
         this.shortages = shortages;
-        JvmHeap heap = new JvmHeap();
-        guard = new HeapGuard(heap, System::nanoTime);
-        Gauge.builder("assent.heap.used", heap::usedAfterCollection)
-                .description("Heap in use after the latest garbage collection of each generation")
-                .baseUnit("bytes")
-                .register(meters);
-        Gauge.builder("assent.heap.limit", guard::limit)
-                .description("Live data in the heap above which new transactions are rejected")
-                .baseUnit("bytes")
-                .register(meters);
+        this.heap = heap;
     }
 
     @EventListener(ApplicationStartedEvent.class)
     void start() {
-        if (properties.checkHeap()) {
-            schedule(this::checkHeap, CHECK_MILLIS);
-        }
+        schedule(heap::check, CHECK_MILLIS);
         schedule(this::checkDisks, CHECK_MILLIS);
         schedule(peers::refresh, PEER_MILLIS);
     }
@@ -91,22 +69,6 @@ final class CapacityMonitor implements DisposableBean {
             }
         };
         var _ = scheduler.scheduleWithFixedDelay(guarded, 0, intervalMillis, TimeUnit.MILLISECONDS);
-    }
-
-    private void checkHeap() {
-        boolean isShort = guard.check();
-        if (isShort == shortages.isHeapShort()) {
-            return;
-        }
-        long limit = guard.limit() / MB;
-        if (isShort) {
-            shortages.setHeap(new Shortage(
-                    "heap memory", "the live data on node " + self + " has exceeded its limit of " + limit + " MB"));
-            LOG.warn("Heap is low, rejecting new transactions: limit={}MB", limit);
-        } else {
-            shortages.setHeap(null);
-            LOG.warn("Heap has recovered, accepting new transactions: limit={}MB", limit);
-        }
     }
 
     private void checkDisks() {

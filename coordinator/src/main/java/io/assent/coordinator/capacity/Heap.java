@@ -6,6 +6,9 @@ interface Heap {
     /** Returns how much long-lived data the heap can hold. */
     long capacity();
 
+    /** Returns how much data the heap can hold for a short time. */
+    long size();
+
     /** Returns the size of the data that has survived a collection. Any part of it may have become garbage since. */
     long survivors();
 

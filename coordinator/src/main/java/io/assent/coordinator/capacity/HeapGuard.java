@@ -9,12 +9,16 @@ import java.util.function.LongSupplier;
  * <p>Only a full collection distinguishes live data from garbage. The guard therefore requests one before it reports a
  * shortage. It requests further ones during the shortage, because a node without new transactions may never collect.
  *
- * <p>Not thread-safe, except for {@link #limit}.
+ * <p>The guard also tells requests whether they fit, because they can fill the rest of the heap between two checks.
+ * Thread-safe.
  */
 final class HeapGuard {
 
     private static final int LIMIT_PERCENT = 85;
     private static final int RECOVERY_PERCENT = 75;
+
+    /** The share of the heap that live data and requests may fill. The collector needs the rest. */
+    private static final int CEILING_PERCENT = 95;
 
     /** The growth since the last collection that justifies another, so that a heap just below the limit has few. */
     private static final int GROWTH_PERCENT = 5;
@@ -25,7 +29,12 @@ final class HeapGuard {
     private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** The age up to which requests share a reading of the heap, which takes several calls into the JVM. */
+    private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     private final Heap heap;
+    private final long capacity;
+    private final long ceiling;
     private final LongSupplier nanos;
     private boolean shortage;
 
@@ -33,10 +42,20 @@ final class HeapGuard {
     private long lowestUse;
 
     private long nextCollectionAt;
+    private long lacksRoomUntil;
+    private volatile Reading reading;
+
+    private record Reading(long survivors, long at) {}
 
     HeapGuard(Heap heap, LongSupplier nanos) {
         this.heap = heap;
+        this.capacity = heap.capacity();
+        this.ceiling = heap.size() / 100 * CEILING_PERCENT;
         this.nanos = nanos;
+        long now = nanos.getAsLong();
+        nextCollectionAt = now;
+        lacksRoomUntil = now;
+        reading = new Reading(heap.survivors(), now);
     }
 
     /** Returns the size of live data in bytes above which the heap is short. */
@@ -45,16 +64,58 @@ final class HeapGuard {
     }
 
     /** Returns whether the heap is short. Blocks if that requires a collection. */
-    boolean check() {
+    synchronized boolean check() {
         long used = heap.survivors();
         lowestUse = Math.min(lowestUse, used);
         if (shortage) {
             long recovered = share(RECOVERY_PERCENT);
-            shortage = used > recovered && (nanos.getAsLong() - nextCollectionAt < 0 || collect() > recovered);
+            shortage = used > recovered && (!isCollectionDue() || collect() > recovered);
         } else if (used > limit() && used > lowestUse + share(GROWTH_PERCENT)) {
             shortage = collect() > limit();
         }
         return shortage;
+    }
+
+    /** Returns whether the given number of bytes fits beside the live data. Blocks if that requires a collection. */
+    boolean fits(long bytes) {
+        return holdsAtMost(ceiling - bytes);
+    }
+
+    /** Returns whether live data takes at most this share of the capacity. Blocks if that requires a collection. */
+    boolean isAtMost(int percent) {
+        return holdsAtMost(share(percent));
+    }
+
+    /** Returns an upper bound for the live data at the latest collection. */
+    long recentSurvivors() {
+        Reading latest = reading;
+        long now = nanos.getAsLong();
+        if (now - latest.at() > READING_NANOS) {
+            latest = new Reading(heap.survivors(), now);
+            reading = latest;
+        }
+        return latest.survivors();
+    }
+
+    private boolean holdsAtMost(long bytes) {
+        return recentSurvivors() <= bytes || holdsAtMostWithoutGarbage(bytes);
+    }
+
+    private synchronized boolean holdsAtMostWithoutGarbage(long bytes) {
+        boolean holds = heap.survivors() <= bytes || (isCollectionDue() && collect() <= bytes);
+        if (!holds) {
+            lacksRoomUntil = nanos.getAsLong() + MIN_PAUSE_NANOS;
+        }
+        return holds;
+    }
+
+    /** Returns whether a request has found no room within the last two seconds. */
+    synchronized boolean hasLackedRoom() {
+        return nanos.getAsLong() - lacksRoomUntil < 0;
+    }
+
+    private boolean isCollectionDue() {
+        return nanos.getAsLong() - nextCollectionAt >= 0;
     }
 
     private long collect() {
@@ -66,6 +127,6 @@ final class HeapGuard {
     }
 
     private long share(int percent) {
-        return heap.capacity() / 100 * percent;
+        return capacity / 100 * percent;
     }
 }

@@ -34,6 +34,11 @@ final class JvmHeap implements Heap {
     }
 
     @Override
+    public long size() {
+        return Runtime.getRuntime().maxMemory();
+    }
+
+    @Override
     public long survivors() {
         return pools.stream()
                 .mapToLong(pool -> pool.equals(old) ? pool.getUsage().getUsed() : usedAfterCollection(pool))

@@ -22,12 +22,13 @@ final class Shortages implements Capacity {
     private final Counter heapRejections;
     private final Counter diskRejections;
     private volatile @Nullable Shortage heap;
+    private volatile boolean roomLacking;
     private volatile Map<Integer, Shortage> diskByGroup = Map.of();
 
     Shortages(MeterRegistry meters) {
         heapRejections = rejections(meters, HEAP);
         diskRejections = rejections(meters, DISK);
-        publish(meters, HEAP, this::isHeapShort);
+        publish(meters, HEAP, this::hasHeapShortage);
         publish(meters, DISK, () -> !diskByGroup.isEmpty());
     }
 
@@ -50,6 +51,15 @@ final class Shortages implements Capacity {
         heap = shortage;
     }
 
+    boolean hasHeapShortage() {
+        return heap != null;
+    }
+
+    /** Records whether requests have recently found no room beside the live data, which includes the caches. */
+    void setRoomLacking(boolean lacking) {
+        roomLacking = lacking;
+    }
+
     void setDisk(Map<Integer, Shortage> byGroup) {
         diskByGroup = Map.copyOf(byGroup);
     }
@@ -66,6 +76,6 @@ final class Shortages implements Capacity {
 
     @Override
     public boolean isHeapShort() {
-        return heap != null;
+        return heap != null || roomLacking;
     }
 }

@@ -39,6 +39,10 @@ public final class CoordinatorDefaults implements ApplicationListener<Applicatio
                 .getPropertySources()
                 .addLast(new MapPropertySource(
                         "assent-limits", Map.of("server.tomcat.max-connections", OpenFiles.maxConnections())));
+        environment
+                .getPropertySources()
+                .addLast(new MapPropertySource(
+                        "assent-heap", new HeapSettings(Runtime.getRuntime().maxMemory()).defaults()));
         try {
             new YamlPropertySourceLoader()
                     .load(FILE, new ClassPathResource(FILE, CoordinatorDefaults.class.getClassLoader()))

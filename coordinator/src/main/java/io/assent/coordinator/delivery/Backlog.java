@@ -68,6 +68,11 @@ final class Backlog {
             return outbound;
         }
 
+        /** Returns an upper bound for the size of the message in a request, in bytes. */
+        int length() {
+            return length;
+        }
+
         Listener listener() {
             return listener;
         }

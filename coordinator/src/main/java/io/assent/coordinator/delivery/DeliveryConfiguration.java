@@ -1,5 +1,7 @@
 package io.assent.coordinator.delivery;
 
+import io.assent.coordinator.leader.HeapAllowance;
+import io.assent.coordinator.leader.HeapShare;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
@@ -68,8 +70,13 @@ class DeliveryConfiguration {
                 executor,
                 timer,
                 clock::millis,
-                new Random());
+                new Random(),
+                heapAllowance());
         return new QueuedDelivery(context, new ConnectionProbes(settings, endpoints, clock::millis));
+    }
+
+    HeapAllowance heapAllowance() {
+        return new HeapAllowance(HeapShare.MESSAGES.bytes());
     }
 
     private static ExecutorService executor(DeliveryProperties settings) {

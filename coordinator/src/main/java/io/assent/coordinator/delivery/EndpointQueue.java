@@ -7,6 +7,7 @@ import io.assent.coordinator.leader.Delivery.Outbound;
 import io.assent.coordinator.leader.Endpoints;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
+import io.assent.transport.RemoteText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +44,21 @@ final class EndpointQueue {
     /** The time after which an outstanding response is reported as slow. */
     private static final long SLOW_MILLIS = 100;
 
+    /** Limits how much a transaction grows after it was accepted, because each branch keeps its last error. */
+    private static final int MAX_DESCRIBED_URL_LENGTH = 200;
+
+    /** The heap that a request holds in the HTTP client, apart from two copies of its body. */
+    private static final int REQUEST_BYTES = 32 * 1024;
+
+    /**
+     * The size of the one request that an endpoint may have in flight while the messages' share of the heap is used up.
+     * Endpoints that do not respond can use it up, and must not stop the others.
+     */
+    private static final int GUARANTEED_BYTES = 16 * 1024;
+
+    /** The interval at which a queue checks for room for a larger message. */
+    private static final long HEAP_RETRY_MILLIS = 100;
+
     private final String endpoint;
     private final DeliveryContext context;
     private final Backlog backlog;
@@ -50,6 +67,8 @@ final class EndpointQueue {
     private final Set<Listener> capacityListeners = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean draining;
     private boolean closed;
+    private boolean waitsForHeap;
+    private String lastFailure = "";
     private long idleSince;
     private @Nullable Future<?> wakeUpTask;
     private long wakeUpAt;
@@ -66,6 +85,11 @@ final class EndpointQueue {
             this.batch = batch;
             this.withHorizons = withHorizons;
             this.startedAt = startedAt;
+        }
+
+        long heapBytes() {
+            return REQUEST_BYTES
+                    + 2 * batch.stream().mapToLong(PendingMessage::length).sum();
         }
 
         List<Message> messages() {
@@ -185,22 +209,32 @@ final class EndpointQueue {
             scheduleWakeUp(now);
         } else {
             exchanges.add(exchange);
+            context.heap().add(exchange.heapBytes());
         }
         return exchange;
     }
 
     private @Nullable Exchange createExchange(long now) {
+        waitsForHeap = context.heap().isUsedUp();
+        if (waitsForHeap && !exchanges.isEmpty()) {
+            return null;
+        }
+        long size = waitsForHeap ? Math.min(GUARANTEED_BYTES, context.batchBytes()) : context.batchBytes();
+        Predicate<PendingMessage> fits = pending -> !waitsForHeap || pending.length() <= GUARANTEED_BYTES;
         while (backlog.hasReady()) {
             RouteSelector.Choice choice = routes.choose(backlog, now);
             if (choice == null) {
                 return null;
             }
             Route route = choice.route();
-            List<PendingMessage> batch = backlog.take(route.batchLimit(), context.batchBytes(), choice.filter(), now);
+            List<PendingMessage> batch = backlog.take(route.batchLimit(), size, fits.and(choice.filter()), now);
             if (!batch.isEmpty()) {
                 return new Exchange(route, batch, route.areHorizonsDue(now), now);
             }
             route.release();
+            if (waitsForHeap) {
+                return null;
+            }
         }
         return null;
     }
@@ -237,6 +271,7 @@ final class EndpointQueue {
         long now = now();
         synchronized (this) {
             exchanges.remove(exchange);
+            context.heap().remove(exchange.heapBytes());
             boolean reportable = exchange.route.recordResult(
                     result, exchange.batch.size(), exchange.withHorizons, exchange.startedAt, now);
             for (PendingMessage pending : exchange.batch) {
@@ -304,9 +339,18 @@ final class EndpointQueue {
                 : "returned HTTP 200 with a reply of the wrong type for this message";
     }
 
-    private static String describeFailure(Route route, String error, int attempts) {
-        return "Its endpoint " + route.url() + " " + error
+    /** Reuses an equal description, because each transaction that waits for this endpoint keeps it in the heap. */
+    private synchronized String describeFailure(Route route, String error, int attempts) {
+        String description = describe(route.url()) + " " + error
                 + (attempts == 1 ? " (1 attempt)." : " (" + attempts + " attempts).");
+        if (!description.equals(lastFailure)) {
+            lastFailure = description;
+        }
+        return lastFailure;
+    }
+
+    private static String describe(String url) {
+        return "Its endpoint " + RemoteText.abbreviate(url, MAX_DESCRIBED_URL_LENGTH);
     }
 
     /** Returns why the endpoint is currently failing or slow, or {@code null} if it is healthy. */
@@ -314,15 +358,14 @@ final class EndpointQueue {
         Route failing = routes.primary();
         if (failing.failures() > 0) {
             // The count covers all transactions, so it is not a number of attempts at one message.
-            return "Its endpoint " + endpoint + " " + failing.error() + " (consecutive failures at this endpoint: "
+            return describe(endpoint) + " " + failing.error() + " (consecutive failures at this endpoint: "
                     + failing.failures() + ").";
         }
         return exchanges.stream()
                 .map(exchange -> now() - exchange.startedAt)
                 .filter(waited -> waited >= SLOW_MILLIS)
                 .max(Long::compare)
-                .map(waited ->
-                        "Its endpoint " + endpoint + " has not responded to a request for " + waited / 1000.0 + " s.")
+                .map(waited -> describe(endpoint) + " has not responded to a request for " + waited / 1000.0 + " s.")
                 .orElse(null);
     }
 
@@ -355,6 +398,7 @@ final class EndpointQueue {
         long at = next == null ? Long.MAX_VALUE : next;
         if (backlog.hasReady()) {
             at = Math.min(at, routes.nextAvailableAt(now, backlog.hasPrepare()));
+            at = waitsForHeap ? Math.min(at, now + HEAP_RETRY_MILLIS) : at;
         }
         boolean alreadyScheduled = wakeUpTask != null && wakeUpAt <= at;
         if (closed || alreadyScheduled || at == Long.MAX_VALUE) {

@@ -2,11 +2,14 @@ package io.assent.coordinator.history;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
 import io.assent.coordinator.leader.Archive;
+import io.assent.coordinator.leader.HeapShare;
 import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.leader.TransactionSize;
 import io.assent.coordinator.routing.NodeProperties;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.micrometer.core.instrument.Counter;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -44,6 +48,10 @@ public final class History implements Archive, DisposableBean {
 
     private static final int RESERVED_CAPACITY = CAPACITY / 4;
     private static final int MAX_BATCH_SIZE = 1_024;
+
+    /** The estimated size at which a batch ends. Writing or reading one takes several times as much heap. */
+    private static final int MAX_BATCH_BYTES = 1536 * 1024;
+
     private static final long BATCH_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long PRUNE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -52,6 +60,8 @@ public final class History implements Archive, DisposableBean {
     private final Timeouts timeouts;
     private final HistoryStore store;
     private final ArrayBlockingQueue<Pending> queue = new ArrayBlockingQueue<>(CAPACITY);
+    private final AtomicLong queuedBytes = new AtomicLong();
+    private final long maxQueuedBytes = HeapShare.HISTORY.bytes();
     private final Counter droppedCommits;
     private final Counter droppedAborts;
     private final Thread writer;
@@ -59,7 +69,7 @@ public final class History implements Archive, DisposableBean {
     private volatile boolean closed;
     private boolean failing;
 
-    private record Pending(Transaction transaction, Supplier<Timeline> timeline) {
+    private record Pending(Transaction transaction, Supplier<Timeline> timeline, int bytes) {
         FinishedTransaction finished() {
             return new FinishedTransaction(transaction, timeline.get());
         }
@@ -104,10 +114,15 @@ public final class History implements Archive, DisposableBean {
         if (properties.record() == Selection.NONE || (properties.record() == Selection.NOTABLE && !notable)) {
             return;
         }
-        int remaining = queue.remainingCapacity();
+        // The share of the heap counts like the slots, whichever leaves less.
+        int remaining =
+                (int) Math.min(queue.remainingCapacity(), CAPACITY - CAPACITY * queuedBytes.get() / maxQueuedBytes);
         boolean shed = !notable && transaction.outcome() == Outcome.COMMITTED && remaining <= RESERVED_CAPACITY;
-        if (shed || !queue.offer(new Pending(transaction, timeline))) {
+        Pending pending = new Pending(transaction, timeline, TransactionSize.of(transaction));
+        if (shed || remaining <= 0 || !queue.offer(pending)) {
             countDropped(transaction);
+        } else {
+            queuedBytes.addAndGet(pending.bytes());
         }
         if (idle.getAndSet(false) || remaining < CAPACITY / 2) {
             LockSupport.unpark(writer);
@@ -133,7 +148,7 @@ public final class History implements Archive, DisposableBean {
                 LockSupport.parkNanos(this, PRUNE_NANOS);
             } else {
                 idle.set(false);
-                if (queue.size() < MAX_BATCH_SIZE && !closed) {
+                if (queue.size() < MAX_BATCH_SIZE && queuedBytes.get() < MAX_BATCH_BYTES && !closed) {
                     LockSupport.parkNanos(this, BATCH_NANOS); // Let the batch fill; larger batches cost less.
                 }
                 writeBatch();
@@ -143,7 +158,13 @@ public final class History implements Archive, DisposableBean {
 
     private void writeBatch() {
         List<Pending> batch = new ArrayList<>();
-        queue.drainTo(batch, MAX_BATCH_SIZE);
+        long bytes = 0;
+        while (batch.size() < MAX_BATCH_SIZE && bytes < MAX_BATCH_BYTES && !queue.isEmpty()) {
+            Pending next = queue.remove(); // No other thread takes any.
+            batch.add(next);
+            bytes += next.bytes();
+        }
+        queuedBytes.addAndGet(-bytes);
         boolean written =
                 tryStore(() -> store.write(batch.stream().map(Pending::finished).toList(), clock.millis()));
         if (written) {
@@ -222,6 +243,8 @@ public final class History implements Archive, DisposableBean {
     private static <T> T read(Supplier<T> query, T fallback) {
         try {
             return query.get();
+        } catch (RejectedRequestException e) {
+            throw e; // The reader has no room for what it was given.
         } catch (RuntimeException e) {
             LOG.debug("Failed to read the transaction history", e);
             return fallback;

@@ -1,7 +1,5 @@
 package io.assent.coordinator.leader;
 
-import io.assent.protocol.AbortReason;
-import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import java.util.Deque;
 import java.util.Map;
@@ -19,14 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentTransactionCache {
 
-    /** The share of the heap that one cache may take, as a divisor. */
-    private static final int HEAP_SHARE = 8;
-
-    // Estimated sizes in bytes, without the characters of any strings.
-    private static final int ENTRY_BYTES = 600;
-    private static final int MEMBER_BYTES = 300;
-    private static final int STRING_BYTES = 60;
-
     private final int limit;
     private final long maxBytes;
     private final Map<TransactionId, TransactionTable.Entry> byId = new ConcurrentHashMap<>();
@@ -37,7 +27,7 @@ final class RecentTransactionCache {
     private record Cached(TransactionTable.Entry entry, int bytes) {}
 
     RecentTransactionCache(int limit) {
-        this(limit, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+        this(limit, HeapShare.RECENT_TRANSACTIONS.bytes());
     }
 
     RecentTransactionCache(int limit, long maxBytes) {
@@ -47,7 +37,7 @@ final class RecentTransactionCache {
 
     /** Adds a transaction, and evicts the oldest ones while a limit is exceeded. */
     void add(TransactionTable.Entry entry) {
-        Cached cached = new Cached(entry, estimateBytes(entry));
+        Cached cached = new Cached(entry, TransactionSize.of(entry));
         byId.put(entry.role().id(), entry);
         newestFirst.addFirst(cached);
         size++;
@@ -68,27 +58,6 @@ final class RecentTransactionCache {
         byId.remove(oldest.entry().role().id(), oldest.entry());
         size--;
         bytes -= oldest.bytes();
-    }
-
-    private static int estimateBytes(TransactionTable.Entry entry) {
-        Transaction.Description description = entry.description();
-        AbortReason reason = entry.role().reason();
-        int total = ENTRY_BYTES + sizeOf(description.name()) + sizeOf(description.initiator());
-        total += reason == null ? 0 : sizeOf(reason.message());
-        Map<String, String> labels = description.labels();
-        if (labels != null) {
-            for (Map.Entry<String, String> label : labels.entrySet()) {
-                total += sizeOf(label.getKey()) + sizeOf(label.getValue());
-            }
-        }
-        for (Member member : entry.role().members()) {
-            total += MEMBER_BYTES + sizeOf(member.endpoint()) + sizeOf(member.fallbackEndpoint());
-        }
-        return total;
-    }
-
-    private static int sizeOf(@Nullable String text) {
-        return text == null ? 0 : STRING_BYTES + text.length();
     }
 
     TransactionTable.@Nullable Entry get(TransactionId id) {

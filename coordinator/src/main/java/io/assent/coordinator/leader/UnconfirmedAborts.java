@@ -33,6 +33,7 @@ final class UnconfirmedAborts {
 
     private final Map<TransactionId, TransactionTable.Entry> entries = new ConcurrentHashMap<>();
     private final Map<String, Integer> countByEndpoint = new HashMap<>();
+    private final HeapAllowance heap = new HeapAllowance(HeapShare.UNCONFIRMED_ABORTS.bytes());
     private long nextResendAt;
 
     /** Adds an aborted transaction if it has unconfirmed branches and the limits allow it. */
@@ -41,9 +42,13 @@ final class UnconfirmedAborts {
         List<Member> members = unconfirmed(entry);
         boolean wanted =
                 members.stream().anyMatch(m -> countByEndpoint.getOrDefault(m.endpoint(), 0) < MAX_PER_ENDPOINT);
-        if (!wanted || entries.size() >= MAX_TRANSACTIONS || entries.putIfAbsent(id, entry) != null) {
+        if (!wanted
+                || entries.size() >= MAX_TRANSACTIONS
+                || heap.isUsedUp()
+                || entries.putIfAbsent(id, entry) != null) {
             return;
         }
+        heap.add(TransactionSize.of(entry));
         for (Member member : members) {
             countByEndpoint.merge(member.endpoint(), 1, Integer::sum);
             LOG.warn(
@@ -114,6 +119,7 @@ final class UnconfirmedAborts {
         countByEndpoint.computeIfPresent(member.endpoint(), (endpoint, count) -> count == 1 ? null : count - 1);
         if (members.size() == 1) {
             entries.remove(entry.role().id());
+            heap.remove(TransactionSize.of(entry));
         }
         return true;
     }

@@ -50,22 +50,26 @@ final class BatchController {
     private final DecisionController decisions;
     private final InlineCommitRequests inlineCommits;
     private final LeaderRouting routing;
+    private final OverloadGuard guard;
 
     /** Counts rejected items by status. The HTTP metrics see only the status of the batch, which is 200. */
     private final Map<Integer, Counter> rejections;
 
+    // Justification for ParameterNumber: each is a bean that some items of a batch need.
     BatchController(
             BeginController begins,
             BranchController branches,
             DecisionController decisions,
             InlineCommitRequests inlineCommits,
             LeaderRouting routing,
+            OverloadGuard guard,
             MeterRegistry meters) {
         this.begins = begins;
         this.branches = branches;
         this.decisions = decisions;
         this.inlineCommits = inlineCommits;
         this.routing = routing;
+        this.guard = guard;
         this.rejections = Stream.of(HttpStatus.TOO_MANY_REQUESTS.value(), HttpStatus.SERVICE_UNAVAILABLE.value())
                 .collect(Collectors.toUnmodifiableMap(
                         status -> status,
@@ -84,9 +88,10 @@ final class BatchController {
             HttpServletResponse response)
             throws IOException {
         Checked batch = check(body == null ? new BatchRequest(null) : body);
+        guard.reserve((long) BatchResponse.ITEM_BYTES * batch.items().size());
         Caller caller = Caller.of(request);
         IncomingRequest incoming = IncomingRequest.of(request);
-        BatchResponse batchResponse = new BatchResponse(routing, incoming, this::countIfRejected);
+        BatchResponse batchResponse = new BatchResponse(routing, guard, incoming, this::countIfRejected);
         batch.items().forEach(item -> batchResponse.add(item, interim -> call(item, caller, interim)));
         inlineCommits.acknowledge(batch.acknowledged(), caller, incoming);
         response.setContentType(MediaType.APPLICATION_NDJSON_VALUE);

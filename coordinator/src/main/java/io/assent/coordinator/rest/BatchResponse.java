@@ -47,14 +47,21 @@ final class BatchResponse {
      */
     private static final long LINGER_NANOS = Duration.ofMillis(1).toNanos();
 
+    /** The heap that an item holds apart from its content, including a result that lists 128 branches. */
+    static final int ITEM_BYTES = 6 * 1024;
+
+    /** The heap that the thread and the connection of a routed item hold. */
+    private static final int ROUTED_ITEM_BYTES = 48 * 1024;
+
     private final LeaderRouting routing;
+    private final OverloadGuard guard;
     private final IncomingRequest batchRequest;
     private final Consumer<HttpStatusCode> statusListener;
     private final Queue<byte[]> lines = new ArrayDeque<>();
     private final List<PendingCall> pendingCalls = new ArrayList<>();
 
     /**
-     * The tasks for the batch's thread, at most two per item. This is the only mutable state that other threads access.
+     * The tasks for the batch's thread, a few per item. This is the only mutable state that other threads access.
      */
     private final BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
 
@@ -69,8 +76,13 @@ final class BatchResponse {
     /** A pending result from a local leader, with its deadline in terms of {@link System#nanoTime}. */
     private record PendingCall(CompletableFuture<LeaderResponse> result, long deadline) {}
 
-    BatchResponse(LeaderRouting routing, IncomingRequest batchRequest, Consumer<HttpStatusCode> statusListener) {
+    BatchResponse(
+            LeaderRouting routing,
+            OverloadGuard guard,
+            IncomingRequest batchRequest,
+            Consumer<HttpStatusCode> statusListener) {
         this.routing = routing;
+        this.guard = guard;
         this.batchRequest = batchRequest;
         this.statusListener = statusListener;
     }
@@ -116,24 +128,26 @@ final class BatchResponse {
                 () -> call.responder()
                         .respond(Optional.ofNullable(value), group)
                         .filter(response -> !LeaderRouting.isRedirect(response))
-                        .ifPresentOrElse(response -> respond(part, response), () -> route(part, call)))));
+                        .ifPresentOrElse(response -> addLine(part, response), () -> route(part, call)))));
     }
 
     private void route(Part part, LeaderCall call) {
+        guard.reserve(ROUTED_ITEM_BYTES);
         BatchRequest.Item item = part.item();
-
         IncomingRequest itemRequest =
                 batchRequest.part(part.path(), item.key(), () -> RestJson.STRICT.writeValueAsBytes(item.body()));
         Thread.startVirtualThread(() -> run(part, () -> respond(part, call.await(routing, itemRequest))));
     }
 
+    /** May be called on any thread. A line is created only when it is written, because it can be very long. */
     private void respond(Part part, ResponseEntity<?> response) {
-        byte[] line = RestJson.STRICT.writeValueAsBytes(line(part, response));
+        steps.add(() -> run(part, () -> addLine(part, response)));
+    }
+
+    private void addLine(Part part, ResponseEntity<?> response) {
+        lines.add(RestJson.STRICT.writeValueAsBytes(line(part, response)));
         statusListener.accept(response.getStatusCode());
-        steps.add(() -> {
-            lines.add(line);
-            responses++;
-        });
+        responses++;
     }
 
     private void addInterim(Part part, @Nullable String horizon) {

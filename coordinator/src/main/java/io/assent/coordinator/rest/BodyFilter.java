@@ -9,6 +9,8 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
@@ -17,7 +19,10 @@ import org.springframework.util.PatternMatchUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 
-/** Buffers the request body in memory, and rejects a body that is too large. Runs after authentication. */
+/**
+ * Buffers the request body in memory, and rejects a body that is too large or for which the heap has no room. Runs after
+ * authentication.
+ */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE + 20)
 final class BodyFilter extends OncePerRequestFilter {
@@ -29,11 +34,25 @@ final class BodyFilter extends OncePerRequestFilter {
         ApiPaths.CLUSTER_KEYS, ApiPaths.CLUSTER_CATALOG, ApiPaths.ACCEPTOR + "/*"
     };
 
+    /** The part of a body that the permit of its request covers. */
+    private static final int FIRST_PART_BYTES = 8 * 1024;
+
+    /**
+     * The heap that one byte of a body can take in copies and parsed objects. The most is taken by many short labels or
+     * empty objects, which can be counted and rejected only after they have been parsed.
+     */
+    private static final int PARSED_BYTES_PER_BYTE = 22;
+
     private final int configuredLimit;
+    private final OverloadGuard guard;
     private final HandlerExceptionResolver problems;
 
-    BodyFilter(LimitProperties limits, @Qualifier("handlerExceptionResolver") HandlerExceptionResolver problems) {
+    BodyFilter(
+            LimitProperties limits,
+            OverloadGuard guard,
+            @Qualifier("handlerExceptionResolver") HandlerExceptionResolver problems) {
         this.configuredLimit = Math.toIntExact(limits.body().toBytes());
+        this.guard = guard;
         this.problems = problems;
     }
 
@@ -43,21 +62,52 @@ final class BodyFilter extends OncePerRequestFilter {
         int limit = PatternMatchUtils.simpleMatch(INTERNAL_PATHS, request.getRequestURI())
                 ? Math.max(configuredLimit, MIN_INTERNAL_LIMIT)
                 : configuredLimit;
-        long length = request.getContentLengthLong();
-        // Read exactly the declared length if there is one. A larger limit allocates a 16 KB buffer per request.
-        byte[] body =
-                length > limit ? null : request.getInputStream().readNBytes(length < 0 ? limit + 1 : (int) length);
-        if (body == null || body.length > limit) {
-            problems.resolveException(
-                    request,
-                    response,
-                    null,
-                    RejectedRequestException.of(
-                            ProblemType.TOO_LARGE,
-                            "The request body exceeds the limit of " + limit
-                                    + " bytes. Send a smaller request, or increase assent.limits.body."));
+        BufferedRequest buffered;
+        try {
+            buffered = new BufferedRequest(request, read(request, limit));
+        } catch (RejectedRequestException e) {
+            problems.resolveException(request, response, null, e);
             return;
         }
-        chain.doFilter(new BufferedRequest(request, body), response);
+        chain.doFilter(buffered, response);
+    }
+
+    /** Reserves the memory for parsing last, so that a body that arrives slowly keeps little from other requests. */
+    private byte[] read(HttpServletRequest request, int limit) throws IOException {
+        long declared = request.getContentLengthLong();
+        if (declared > limit) {
+            throw tooLarge(limit);
+        }
+        // Read exactly the declared length if there is one. A larger limit allocates a 16 KB buffer per request.
+        int wanted = declared < 0 ? limit + 1 : (int) declared;
+        InputStream in = request.getInputStream();
+        byte[] body = in.readNBytes(Math.min(wanted, FIRST_PART_BYTES));
+        if (body.length == FIRST_PART_BYTES && wanted > body.length) {
+            body = readRest(body, in, wanted);
+        }
+        if (body.length > limit) {
+            throw tooLarge(limit);
+        }
+        guard.reserve((long) PARSED_BYTES_PER_BYTE * body.length);
+        return body;
+    }
+
+    private byte[] readRest(byte[] start, InputStream in, int wanted) throws IOException {
+        byte[] body = start;
+        int length = start.length;
+        while (length == body.length && length < wanted) {
+            int size = Math.min(wanted, 2 * length);
+            guard.reserve(size - length);
+            body = Arrays.copyOf(body, size);
+            length += in.readNBytes(body, length, size - length);
+        }
+        return length == body.length ? body : Arrays.copyOf(body, length);
+    }
+
+    private static RejectedRequestException tooLarge(int limit) {
+        return RejectedRequestException.of(
+                ProblemType.TOO_LARGE,
+                "The request body exceeds the limit of " + limit
+                        + " bytes. Send a smaller request, or increase assent.limits.body.");
     }
 }

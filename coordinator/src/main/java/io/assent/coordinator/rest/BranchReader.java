@@ -1,6 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.HeldBranches;
+import io.assent.coordinator.leader.TransactionSize;
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.routing.VoteProperties;
 import io.assent.coordinator.security.AllowedEndpoints;
@@ -34,22 +35,32 @@ final class BranchReader {
     private static final Pattern VISIBLE = Pattern.compile("[!-~]*");
     private static final Pattern TOKEN = Pattern.compile("[ -~]+");
 
+    /** The size of about thirty ordinary branches. */
+    private static final int LARGE_BYTES = 16 * 1024;
+
     private final LimitProperties limits;
     private final AllowedEndpoints endpoints;
     private final ParticipantHosts participantHosts;
     private final VoteProperties votes;
+    private final OverloadGuard guard;
 
-    BranchReader(LimitProperties limits, AllowedEndpoints endpoints, Credentials credentials, VoteProperties votes) {
+    BranchReader(
+            LimitProperties limits,
+            AllowedEndpoints endpoints,
+            Credentials credentials,
+            VoteProperties votes,
+            OverloadGuard guard) {
         this.participantHosts = credentials.participantHosts();
         this.limits = limits;
         this.endpoints = endpoints;
         this.votes = votes;
+        this.guard = guard;
     }
 
     /**
      * Returns the member described by an enlist request.
      *
-     * @throws RejectedRequestException if a field is invalid or the body is missing
+     * @throws RejectedRequestException if a field is invalid, the body is missing, or the heap has no room for a branch
      */
     Member read(@Nullable BranchRequest body) {
         if (body == null) {
@@ -70,6 +81,7 @@ final class BranchReader {
                 votesNo ? null : body.vote());
         CommitMember named = read(branch, "", new Vote[] {Vote.YES, Vote.READ_ONLY}, errors);
         errors.throwIfAny();
+        guard.admit(OverloadGuard.Growth.ADDITION);
         return Objects.requireNonNull(named.toMember());
     }
 
@@ -79,6 +91,7 @@ final class BranchReader {
     @Nullable
     List<CommitMember> readCommitBranches(@Nullable List<@Nullable CommitBranch> given, FieldErrors errors) {
         if (given == null) {
+            guard.admit(OverloadGuard.Growth.COMMIT);
             return null;
         }
         if (given.size() > limits.branches()) {
@@ -104,7 +117,18 @@ final class BranchReader {
                     "duplicates the participant of an earlier entry");
             members.add(member);
         }
+        if (errors.isEmpty() && !members.isEmpty()) {
+            guard.admit(isLarge(members) ? OverloadGuard.Growth.LARGE_COMMIT : OverloadGuard.Growth.COMMIT);
+        }
         return members;
+    }
+
+    private static boolean isLarge(List<CommitMember> members) {
+        int bytes = 0;
+        for (CommitMember member : members) {
+            bytes += TransactionSize.ofBranch(member.endpoint(), member.fallbackEndpoint());
+        }
+        return bytes > LARGE_BYTES;
     }
 
     /** Returns the members listed in an abort request. An invalid entry is skipped and does not prevent the abort. */

@@ -22,13 +22,22 @@ public final class FieldErrors {
 
     private static final int MAX_SHOWN = 5;
 
+    /** A body can have an error in every few bytes, and each takes far more memory than these. */
+    private static final int MAX_RECORDED = 1_000;
+
     private final List<FieldError> errors = new ArrayList<>();
     private ProblemType type = ProblemType.ENDPOINT_NOT_ALLOWED;
 
     /** Records an invalid field. The message follows the field name, as in "must not be negative". */
     public void add(String field, String message) {
         type = ProblemType.INVALID_REQUEST;
-        errors.add(new FieldError(field, message));
+        record(field, message);
+    }
+
+    private void record(String field, String message) {
+        if (errors.size() < MAX_RECORDED) {
+            errors.add(new FieldError(field, message));
+        }
     }
 
     /** Records an invalid field unless the condition holds. */
@@ -55,7 +64,7 @@ public final class FieldErrors {
 
     /** Records a well-formed URL that this node is not permitted to call. */
     void addForbiddenEndpoint(String field, String message) {
-        errors.add(new FieldError(field, message));
+        record(field, message);
     }
 
     /** Records an error if the URL is malformed or not in the allowlist. */

@@ -11,7 +11,8 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits and defaults for REST API requests.
  *
- * @param body Maximum size of a request body. Acceptor, catalog and key transfer requests get at least 1 MB.
+ * @param body Maximum size of a request body. Acceptor, catalog and key transfer requests get at least 1 MB. A node
+ *     also needs about 110 times the size of a body as its heap, and rejects a larger one with status 413.
  * @param branches Maximum number of branches in a transaction.
  * @param lookups Maximum number of branches in one outcome lookup.
  * @param labels Maximum number of labels on a transaction.

@@ -6,6 +6,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
@@ -16,14 +17,19 @@ public final class ReportRouting {
 
     private final LeaderRouting routing;
     private final TransactionResponses responses;
+    private final OverloadGuard guard;
 
-    ReportRouting(LeaderRouting routing, TransactionResponses responses) {
+    ReportRouting(LeaderRouting routing, TransactionResponses responses, OverloadGuard guard) {
         this.routing = routing;
         this.responses = responses;
+        this.guard = guard;
     }
 
     /** Responds with the supplied body if this node leads group 0, and otherwise forwards the request. */
     public ResponseEntity<?> atLeader(HttpServletRequest request, Supplier<Object> body) {
+        if (HttpMethod.POST.matches(request.getMethod())) {
+            guard.admit(OverloadGuard.Growth.ADDITION);
+        }
         return routing.atLeader(
                 0,
                 IncomingRequest.of(request),

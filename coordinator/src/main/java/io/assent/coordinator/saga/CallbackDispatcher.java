@@ -1,5 +1,6 @@
 package io.assent.coordinator.saga;
 
+import io.assent.coordinator.leader.HeapAllowance;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.saga.Callback;
@@ -28,6 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +57,9 @@ final class CallbackDispatcher {
     /** The same limit for the callbacks that a sweep has found. It leaves half of the request slots to new ones. */
     private static final int SWEPT_PER_HOST = REQUESTS_PER_HOST / 2;
 
+    /** The heap that a callback holds in its thread and in the HTTP client, apart from its saga. */
+    private static final int CALLBACK_BYTES = 48 * 1024;
+
     private static final int ROWS_PER_SWEEP = 256;
     private static final int MAX_REMEMBERED = 20_000;
     private static final long DISCOVERY_MILLIS = 5_000;
@@ -63,6 +68,7 @@ final class CallbackDispatcher {
     private final CallbackClient client;
     private final SteadyClock clock;
     private final Executor threads;
+    private final HeapAllowance heap;
     private final Map<Long, Host> hosts = new ConcurrentHashMap<>();
     private final Map<Recipient, Run> running = new ConcurrentHashMap<>();
 
@@ -76,6 +82,9 @@ final class CallbackDispatcher {
         final Semaphore requests = new Semaphore(REQUESTS_PER_HOST, true);
         final AtomicInteger started = new AtomicInteger();
         final AtomicInteger swept = new AtomicInteger();
+
+        /** Whether the host is using the one request that it gets even if the callbacks have used up their heap. */
+        final AtomicBoolean beyondHeap = new AtomicBoolean();
 
         /** The position of the sweep. Confined to the sweeping thread. */
         @Nullable
@@ -94,11 +103,12 @@ final class CallbackDispatcher {
     private record Run(
             CompletableFuture<Boolean> done, @Nullable Attempt next) {}
 
-    CallbackDispatcher(SagaLog log, CallbackClient client, SteadyClock clock, Executor threads) {
+    CallbackDispatcher(SagaLog log, CallbackClient client, SteadyClock clock, Executor threads, HeapAllowance heap) {
         this.log = log;
         this.client = client;
         this.clock = clock;
         this.threads = threads;
+        this.heap = heap;
     }
 
     /** Starts the callbacks that an applied change has made due. */
@@ -233,23 +243,38 @@ final class CallbackDispatcher {
         }
     }
 
-    /** Sends the callback that is due once a request slot is free, and records the response. */
+    /**
+     * Sends the callback that is due once a request slot is free, and records the response. A callback for which the
+     * heap has no room is left to a sweep.
+     */
     private void send(Recipient recipient, Attempt attempt) {
         Retry earlier;
         CallbackClient.Reply reply;
         attempt.host().requests.acquireUninterruptibly();
+        boolean beyondHeap = heap.isUsedUp();
+        if (beyondHeap && attempt.host().beyondHeap.getAndSet(true)) {
+            attempt.host().requests.release();
+            return;
+        }
+        long bytes = 0;
         try {
             Saga saga = log.isCurrent() ? log.rows().find(recipient.id()) : null;
             Callback callback = saga == null ? null : dueTo(saga, recipient.participant());
             if (saga == null || callback == null) {
                 return;
             }
+            bytes = CALLBACK_BYTES + SagaSize.of(saga);
+            heap.add(bytes);
             Retry known = retryOf(recipient);
             earlier = known != null && known.callback().equals(callback)
                     ? known
                     : Retry.first(callback, attempt.repeated());
             reply = client.send(saga, callback, earlier.arrived());
         } finally {
+            heap.remove(bytes);
+            if (beyondHeap) {
+                attempt.host().beyondHeap.set(false);
+            }
             attempt.host().requests.release();
         }
         record(recipient, earlier, reply);

@@ -1,6 +1,7 @@
 package io.assent.coordinator.saga;
 
 import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.HeapAllowance;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.saga.Callback;
@@ -52,13 +53,15 @@ public final class SagaLeader {
             SagaCounters counters,
             Executor threads,
             Duration retention,
-            Duration stuckAfter) {}
+            Duration stuckAfter,
+            HeapAllowance callbackHeap) {}
 
     SagaLeader(Group group, long term, Context context) {
         this.group = group.number();
         this.context = context;
         log = new SagaLog(group, term, context.clock(), this::onDeadline, this::onChanged);
-        dispatcher = new CallbackDispatcher(log, context.client(), context.clock(), context.threads());
+        dispatcher = new CallbackDispatcher(
+                log, context.client(), context.clock(), context.threads(), context.callbackHeap());
         timers = new SagaTimers(log, context.clock(), context.retention(), context.threads());
     }
 

@@ -1,6 +1,8 @@
 package io.assent.coordinator.saga;
 
 import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.HeapAllowance;
+import io.assent.coordinator.leader.HeapShare;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.TransactionLogProperties;
@@ -55,7 +57,8 @@ public final class SagaLeaders implements SmartLifecycle {
                 counters,
                 task -> threads.newThread(task).start(),
                 log.retention(),
-                properties.stuckAfter());
+                properties.stuckAfter(),
+                new HeapAllowance(HeapShare.CALLBACKS.bytes()));
         this.tickMillis = properties.url() == null ? TICK_MILLIS_WITHOUT_ROUTES : TICK_MILLIS;
     }
 

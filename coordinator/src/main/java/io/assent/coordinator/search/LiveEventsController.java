@@ -99,7 +99,7 @@ final class LiveEventsController {
             try (Stream<String> lines = forwarder.follow(request, url)) {
                 lines.takeWhile(line -> watcher.isOpen())
                         .filter(line -> line.startsWith(DATA + "{\"transaction\""))
-                        .forEach(line -> watcher.offer(() -> line.substring(DATA.length())));
+                        .forEach(line -> watcher.offer(() -> line.substring(DATA.length()), line.length()));
             } catch (IOException | UncheckedIOException e) {
                 LOG.debug("Failed to stream events from another node: url={}", url, e);
             }

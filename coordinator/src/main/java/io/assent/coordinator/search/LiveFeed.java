@@ -1,11 +1,14 @@
 package io.assent.coordinator.search;
 
+import io.assent.coordinator.leader.HeapShare;
 import io.assent.coordinator.leader.LiveEvents;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.leader.TransactionSize;
 import io.assent.coordinator.rest.Views;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.RejectedRequestException;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemType;
@@ -15,6 +18,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.event.ContextClosedEvent;
@@ -33,6 +37,10 @@ final class LiveFeed implements LiveEvents {
      */
     private static final int BUFFER_SIZE = 10_000;
 
+    /** The heap that a waiting event takes, apart from its text. */
+    private static final int EVENT_BYTES = 100;
+
+    private final long maxBytes = HeapShare.EVENTS.bytes();
     private final String node;
     private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
     private volatile boolean shuttingDown;
@@ -50,15 +58,21 @@ final class LiveFeed implements LiveEvents {
     public void add(Transaction transaction, List<Timeline.Event> events) {
         for (Watcher watcher : watchers) {
             if (watcher.criteria.match(transaction)) {
-                events.forEach(event -> watcher.offer(() -> Views.json(view(transaction, event))));
+                events.forEach(event -> offer(
+                        watcher, transaction.id(), transaction.description().name(), event));
             }
         }
     }
 
-    private LiveEventView view(Transaction transaction, Timeline.Event event) {
+    /** A waiting event must not refer to its transaction, which would stay in the heap with all its branches. */
+    private void offer(Watcher watcher, TransactionId id, @Nullable String name, Timeline.Event event) {
+        watcher.offer(
+                () -> Views.json(view(id, name, event)), TransactionSize.of(name) + TransactionSize.of(event.detail()));
+    }
+
+    private LiveEventView view(TransactionId id, @Nullable String name, Timeline.Event event) {
         EventView it = Views.of(event, node);
-        String name = transaction.description().name();
-        return new LiveEventView(transaction.id().toString(), name, it.at(), node, it.type(), it.branch(), it.detail());
+        return new LiveEventView(id.toString(), name, it.at(), node, it.type(), it.branch(), it.detail());
     }
 
     /**
@@ -84,11 +98,14 @@ final class LiveFeed implements LiveEvents {
         shuttingDown = true;
     }
 
+    private record Waiting(Supplier<String> json, int bytes) {}
+
     /** A subscription and its undelivered events. Events are serialized to JSON on the subscriber's own thread. */
     final class Watcher implements AutoCloseable {
 
         private final SearchCriteria criteria;
-        private final BlockingQueue<Supplier<String>> waiting = new ArrayBlockingQueue<>(BUFFER_SIZE);
+        private final BlockingQueue<Waiting> waiting = new ArrayBlockingQueue<>(BUFFER_SIZE);
+        private final AtomicLong bytes = new AtomicLong();
         private volatile boolean behind;
         private volatile boolean closed;
 
@@ -96,8 +113,10 @@ final class LiveFeed implements LiveEvents {
             this.criteria = criteria;
         }
 
-        void offer(Supplier<String> json) {
-            if (!behind && !waiting.offer(json)) {
+        /** Adds an event, unless this subscriber has filled its buffer or its part of the streams' share of the heap. */
+        void offer(Supplier<String> json, int textBytes) {
+            Waiting event = new Waiting(json, EVENT_BYTES + textBytes);
+            if (!behind && (bytes.addAndGet(event.bytes()) * watchers.size() > maxBytes || !waiting.offer(event))) {
                 behind = true;
             }
         }
@@ -105,8 +124,12 @@ final class LiveFeed implements LiveEvents {
         /** Returns the next event, or null if none arrives within the timeout. */
         @Nullable
         String next(Duration timeout) throws InterruptedException {
-            Supplier<String> json = waiting.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
-            return json == null ? null : json.get();
+            Waiting event = waiting.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            if (event == null) {
+                return null;
+            }
+            bytes.addAndGet(-event.bytes());
+            return event.json().get();
         }
 
         /** Returns whether events have been dropped and {@link #next} has returned all those before the gap. */

@@ -5,7 +5,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,10 @@ final class NewestResults<T> {
     private final PriorityQueue<Entry<T>> oldestFirst = new PriorityQueue<>(
             Comparator.comparing((Entry<T> entry) -> entry.position()).reversed());
     private final Set<Position> collected = new HashSet<>();
+    private final ToLongFunction<T> sizeOf;
+    private final LongConsumer reservation;
+    private long bytes;
+    private long reservedBytes;
     private boolean more;
 
     private record Entry<T>(Position position, T item) {}
@@ -29,6 +35,17 @@ final class NewestResults<T> {
      * @param after the cursor after which items qualify, or null to start with the newest
      */
     NewestResults(int limit, @Nullable Position after) {
+        this(limit, after, item -> 0, bytes -> {});
+    }
+
+    /**
+     * Creates an empty collector that reserves the memory of its items.
+     *
+     * @param reservation receives the further bytes whenever the items are larger than ever before, and may throw
+     */
+    NewestResults(int limit, @Nullable Position after, ToLongFunction<T> sizeOf, LongConsumer reservation) {
+        this.sizeOf = sizeOf;
+        this.reservation = reservation;
         this.limit = limit;
         this.after = after;
     }
@@ -50,9 +67,16 @@ final class NewestResults<T> {
         }
         oldestFirst.add(new Entry<>(position, item));
         collected.add(position);
+        bytes += sizeOf.applyAsLong(item);
         if (oldestFirst.size() > limit) {
             more = true;
-            collected.remove(oldestFirst.remove().position());
+            Entry<T> oldest = oldestFirst.remove();
+            collected.remove(oldest.position());
+            bytes -= sizeOf.applyAsLong(oldest.item());
+        }
+        if (bytes > reservedBytes) {
+            reservation.accept(bytes - reservedBytes);
+            reservedBytes = bytes;
         }
     }
 

@@ -6,6 +6,7 @@ import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.rest.OverloadGuard;
 import io.assent.coordinator.rest.Views;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
@@ -32,27 +33,31 @@ final class NodeSearch {
     private final SteadyClock clock;
     private final SearchLimiter limiter;
     private final History history;
+    private final OverloadGuard guard;
 
+    // Justification for ParameterNumber: a search combines several sources and two limits.
     NodeSearch(
             ClusterLayout layout,
             HostedGroups groups,
             AttentionContext context,
             SteadyClock clock,
             SearchLimiter limiter,
-            History history) {
+            History history,
+            OverloadGuard guard) {
         this.layout = layout;
         this.groups = groups;
         this.context = context;
         this.clock = clock;
         this.limiter = limiter;
         this.history = history;
+        this.guard = guard;
     }
 
     /**
      * Returns this node's search results.
      *
      * @param unreachableNodes the nodes that have just failed to respond to this node
-     * @throws io.assent.coordinator.routing.RejectedRequestException if too many searches are running
+     * @throws io.assent.coordinator.routing.RejectedRequestException if too many searches are running, or the heap has no room for the results
      */
     NodeSearchResult find(SearchCriteria criteria, Set<String> unreachableNodes) {
         return limiter.run(() -> new NodeSearchResult(
@@ -65,6 +70,10 @@ final class NodeSearch {
                 criteria.canMatchFinished() ? searchHistory(criteria) : NodeSearchResult.Past.NONE));
     }
 
+    private NewestResults<FoundTransactionView> collector(SearchCriteria criteria) {
+        return new NewestResults<>(criteria.limit(), criteria.after(), ResultSize::of, guard::reserve);
+    }
+
     private boolean isWithoutLeader(Group group) {
         Log.Leadership leadership = group.leadership();
         String leader = leadership.leader();
@@ -73,7 +82,7 @@ final class NodeSearch {
     }
 
     private NodeSearchResult.Part find(SearchCriteria criteria, Set<String> unreachableNodes, Predicate<Group> wanted) {
-        NewestResults<FoundTransactionView> newest = new NewestResults<>(criteria.limit(), criteria.after());
+        NewestResults<FoundTransactionView> newest = collector(criteria);
         long now = clock.millis();
         Function<Group, AttentionRules> rulesOf = context.rules(now, unreachableNodes);
         for (Group group : groups.all()) {
@@ -89,7 +98,7 @@ final class NodeSearch {
 
     /** Searches the local history, which includes transactions that no leader holds in memory any more. */
     private NodeSearchResult.Past searchHistory(SearchCriteria criteria) {
-        NewestResults<FoundTransactionView> newest = new NewestResults<>(criteria.limit(), criteria.after());
+        NewestResults<FoundTransactionView> newest = collector(criteria);
         long now = clock.millis();
         boolean all = history.look(
                 criteria.from(),

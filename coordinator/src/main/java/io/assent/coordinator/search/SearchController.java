@@ -1,5 +1,6 @@
 package io.assent.coordinator.search;
 
+import io.assent.coordinator.rest.OverloadGuard;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
@@ -16,6 +17,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
@@ -33,11 +35,13 @@ final class SearchController {
     private final ClusterLayout layout;
     private final OtherNodes others;
     private final NodeSearch localSearch;
+    private final OverloadGuard guard;
 
-    SearchController(ClusterLayout layout, OtherNodes others, NodeSearch localSearch) {
+    SearchController(ClusterLayout layout, OtherNodes others, NodeSearch localSearch, OverloadGuard guard) {
         this.layout = layout;
         this.others = others;
         this.localSearch = localSearch;
+        this.guard = guard;
     }
 
     @GetMapping(ApiPaths.TRANSACTIONS)
@@ -61,6 +65,14 @@ final class SearchController {
     /** Searches the cluster. The result lists unreachable nodes, leaderless groups and incomplete history scans. */
     private TransactionsView searchCluster(SearchCriteria criteria, IncomingRequest request) {
         var responses = others.query(request, NodeSearchResult.class, NODE_TIMEOUT);
+        guard.reserve(responses.byNode().values().stream()
+                .flatMap(result -> Stream.of(
+                        result.found().transactions(),
+                        result.copied().transactions(),
+                        result.kept().transactions()))
+                .flatMap(List::stream)
+                .mapToLong(ResultSize::of)
+                .sum());
         List<MissingNodeView> missing = new ArrayList<>(responses.missing());
         Set<String> unreachableNodes =
                 missing.stream().map(MissingNodeView::node).collect(Collectors.toSet());

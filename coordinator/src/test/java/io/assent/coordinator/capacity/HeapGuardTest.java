@@ -25,6 +25,11 @@ class HeapGuardTest {
         }
 
         @Override
+        public long size() {
+            return 1_000;
+        }
+
+        @Override
         public long survivors() {
             return live + garbage;
         }
@@ -81,5 +86,42 @@ class HeapGuardTest {
         assertThat(collections).isEqualTo(1);
 
         assertThat(isShortAfter(1, 100, 800)).isFalse();
+    }
+
+    private void fill(long liveBytes, long garbageBytes) {
+        now += Duration.ofSeconds(1).toNanos();
+        live = liveBytes;
+        garbage = garbageBytes;
+    }
+
+    @Test
+    void requestsFitUpTo95PercentWithoutACollection() {
+        fill(500, 200);
+
+        assertThat(guard.fits(250)).isTrue();
+        assertThat(collections).isZero();
+    }
+
+    @Test
+    void garbageDoesNotKeepARequestOut() {
+        fill(500, 400);
+
+        assertThat(guard.fits(250)).isTrue();
+        assertThat(guard.isAtMost(50)).isTrue();
+        assertThat(guard.hasLackedRoom()).isFalse();
+    }
+
+    @Test
+    void requestsThatDoNotFitShareOneCollection() {
+        fill(800, 0);
+
+        assertThat(guard.fits(151)).isFalse();
+        assertThat(guard.isAtMost(79)).isFalse();
+        assertThat(guard.fits(150)).isTrue();
+        assertThat(collections).isEqualTo(1);
+        assertThat(guard.hasLackedRoom()).isTrue();
+
+        now += Duration.ofSeconds(2).toNanos();
+        assertThat(guard.hasLackedRoom()).isFalse();
     }
 }

@@ -286,4 +286,33 @@ class DeliveryCapacityTest {
         assertThat(offer(2, 1)).isZero();
         assertThat(participant.batchSizes()).containsExactly(1);
     }
+
+    @Test
+    void anEndpointGetsOneSmallRequestAtATimeWhileOthersHaveUsedUpTheHeap() {
+        delivery.heap.add(DeliveryFixture.HEAP_BYTES);
+
+        assertThat(offer(1, 200)).isEqualTo(200);
+
+        await().until(() -> listener.replies.size() == 200);
+        assertThat(participant.maxConcurrentRequests()).isOne();
+        assertThat(participant.requests()).allMatch(request -> request.getBody().length <= 16 * 1024);
+        delivery.heap.remove(1);
+        assertThat(delivery.heap.isUsedUp())
+                .as("memory left behind by the requests")
+                .isFalse();
+    }
+
+    @Test
+    void aLargeMessageWaitsUntilTheHeapHasRoomWhileASmallOnePassesIt() {
+        delivery.heap.add(DeliveryFixture.HEAP_BYTES);
+        Message large = new Message.Abort(TestMessages.id(1), "b".repeat(20_000), 1);
+        delivery.offer(endpoint, large, listener);
+        delivery.offer(endpoint, TestMessages.commit(2), listener);
+        await().until(() -> listener.replies.size() == 1);
+        assertThat(participant.messages()).hasSize(1);
+
+        delivery.heap.remove(DeliveryFixture.HEAP_BYTES);
+
+        await().until(() -> participant.messages().size() >= 2);
+    }
 }

@@ -2,6 +2,7 @@ package io.assent.coordinator.delivery;
 
 import io.assent.coordinator.leader.AdjustableClock;
 import io.assent.coordinator.leader.Delivery.Listener;
+import io.assent.coordinator.leader.HeapAllowance;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
 import io.assent.coordinator.security.TestSecurity;
@@ -40,12 +41,15 @@ final class DeliveryFixture implements AutoCloseable {
 
     private static final long SWEEP_MILLIS = 20;
 
+    static final long HEAP_BYTES = 32 << 20;
+
     final AdjustableClock clock = new AdjustableClock();
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final BulkheadRegistry bulkheads = BulkheadRegistry.ofDefaults();
     final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
     final List<String> forbidden = new CopyOnWriteArrayList<>();
     final List<String> horizons = new CopyOnWriteArrayList<>();
+    final HeapAllowance heap = new HeapAllowance(HEAP_BYTES);
     final QueuedDelivery queues;
     private final List<Runnable> requestTimeouts = new CopyOnWriteArrayList<>();
 
@@ -60,6 +64,11 @@ final class DeliveryFixture implements AutoCloseable {
             @Override
             ScheduledExecutorService timer() {
                 return new ControlledTimer();
+            }
+
+            @Override
+            HeapAllowance heapAllowance() {
+                return heap;
             }
         };
         queues = configuration.lanes(

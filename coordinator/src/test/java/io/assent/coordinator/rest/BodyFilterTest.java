@@ -1,6 +1,7 @@
 package io.assent.coordinator.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
 
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +29,7 @@ class BodyFilterTest {
         request.setContent(new byte[bytes]);
         MockFilterChain chain = new MockFilterChain();
 
-        new BodyFilter(limits, (rejected, response, handler, problem) -> null)
+        new BodyFilter(limits, mock(), (rejected, response, handler, problem) -> null)
                 .doFilter(request, new MockHttpServletResponse(), chain);
 
         assertThat(chain.getRequest() != null).isEqualTo(accepted);

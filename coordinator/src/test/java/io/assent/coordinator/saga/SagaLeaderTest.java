@@ -9,6 +9,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.HeapAllowance;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.SteadyClock;
@@ -53,7 +54,16 @@ class SagaLeaderTest {
         SagaCounters counters = new SagaCounters(new SimpleMeterRegistry());
         Duration day = Duration.ofDays(1);
         SagaLeader leader = new SagaLeader(
-                group(), TERM, new SagaLeader.Context(new SteadyClock(), mock(), counters, Runnable::run, day, day));
+                group(),
+                TERM,
+                new SagaLeader.Context(
+                        new SteadyClock(),
+                        mock(),
+                        counters,
+                        Runnable::run,
+                        day,
+                        day,
+                        new HeapAllowance(Long.MAX_VALUE)));
         leader.tick();
         response = LeaderResponse.Plain.LEADER_CHANGED;
         assertThatThrownBy(() -> leader.start("http://127.0.0.1/lra-coordinator", "trip", "", 0))

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -58,5 +59,15 @@ class NewestResultsTest {
                 }));
 
         assertThat(looks).hasValue(11);
+    }
+
+    @Test
+    void reservesMemoryForOnePageHoweverManyResultsPassThroughIt() {
+        AtomicLong reserved = new AtomicLong();
+        NewestResults<Position> newest = new NewestResults<>(10, null, position -> 100, reserved::addAndGet);
+
+        positions(1_000).forEach(position -> newest.offer(position, () -> position));
+
+        assertThat(reserved).hasValue(1_000);
     }
 }

@@ -6,10 +6,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties that control when an overloaded node rejects new transactions.
  *
- * @param requests Number of concurrent HTTP requests up to which a node accepts every begin request. Above it, the node
- *     rejects begin requests with status 429 while it is short of heap memory, or while it is short of CPU time and has
- *     started to process at least a quarter of this number. A batch counts as one request, and a rejected begin request
- *     counts for about another second.
+ * @param requests Number of concurrent HTTP requests above which a node rejects begin requests with status 429, while
+ *     it is short of CPU time and has started to process at least a quarter of this number. A batch counts as one
+ *     request, and a rejected begin request counts for about another second. The heap limits the requests regardless of
+ *     this number.
  */
 @ConfigurationProperties("assent.admission")
 public record AdmissionProperties(@DefaultValue("512") int requests) {

@@ -1,8 +1,6 @@
 package io.assent.coordinator.rest.admission;
 
 import io.assent.coordinator.rest.FastPathFilter;
-import io.assent.coordinator.routing.Problem;
-import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.wire.ApiPaths;
 import io.assent.protocol.wire.LraPaths;
 import jakarta.servlet.FilterChain;
@@ -17,19 +15,20 @@ import org.springframework.stereotype.Component;
 import org.springframework.util.PatternMatchUtils;
 
 /**
- * Rejects a request to the REST API that got no permit from {@link HeapPermits}, because it could occupy its reserved
- * slot for a long time. Health probes, metrics and static files never wait for anything, and are served.
+ * Rejects a request to the REST API for which the {@link HeapBudget} has no room, and releases what the others reserve.
+ * A request without a permit could occupy its reserved slot for a long time. Health probes, metrics and static files
+ * never wait for anything, and are served.
  */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE + 5)
 final class PermitFilter extends HttpFilter {
 
-    private static final Problem NO_PERMIT = Problem.of(
-            ProblemType.OVERLOADED,
-            "This node is overloaded: it has no heap memory for further requests. The request had no effect. Retry the"
-                    + " same request after the Retry-After delay.");
-
     private static final String[] API_PATHS = {ApiPaths.BASE + "/*", LraPaths.BASE + "/*"};
+
+    /** The requests that wait for participants. */
+    private static final String[] WAITING_PATHS = {
+        ApiPaths.TRANSACTIONS + "/*/commit", ApiPaths.BATCH, LraPaths.BASE + "/*close", LraPaths.BASE + "/*cancel"
+    };
 
     private final transient Admission admission;
 
@@ -40,10 +39,18 @@ final class PermitFilter extends HttpFilter {
     @Override
     protected void doFilter(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws IOException, ServletException {
-        if (admission.lacksPermit() && PatternMatchUtils.simpleMatch(API_PATHS, request.getServletPath())) {
-            FastPathFilter.reject(NO_PERMIT, request, response);
-        } else {
+        String path = request.getServletPath();
+        boolean rejected = admission.lacksPermit()
+                ? PatternMatchUtils.simpleMatch(API_PATHS, path)
+                : !admission.mayWait() && PatternMatchUtils.simpleMatch(WAITING_PATHS, path);
+        if (rejected) {
+            FastPathFilter.reject(Admission.NO_MEMORY, request, response);
+            return;
+        }
+        try {
             chain.doFilter(request, response);
+        } finally {
+            admission.releaseReserved();
         }
     }
 }

@@ -1,9 +1,11 @@
 package io.assent.coordinator.saga.api;
 
+import io.assent.coordinator.rest.OverloadGuard;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.Problem;
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.SagaLeader;
+import io.assent.coordinator.saga.SagaSize;
 import io.assent.coordinator.security.LraProperties;
 import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.api.ProblemView;
@@ -31,7 +33,11 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 @Component
 final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
 
+    /** A change holds the saga, its new version, and that version in a log record and in the entry for it. */
+    private static final int SAGA_COPIES = 4;
+
     private final SagaRouting routing;
+    private final OverloadGuard guard;
     private final LraProperties properties;
 
     /** Responds to a request whose event was accepted. */
@@ -44,8 +50,9 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         SagaEvent create(Saga saga, int scope, long now);
     }
 
-    LraRequests(SagaRouting routing, LraProperties properties) {
+    LraRequests(SagaRouting routing, OverloadGuard guard, LraProperties properties) {
         this.routing = routing;
+        this.guard = guard;
         this.properties = properties;
     }
 
@@ -85,9 +92,10 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         return routing.forClient(handle.id().group(), request, leader -> {
             SagaChange change = leader.apply(
                             handle.id(),
-                            saga -> Optional.of(saga)
-                                    .filter(handle::opens)
-                                    .map(opened -> event.create(opened, handle.scope(), leader.now())))
+                            saga -> Optional.of(saga).filter(handle::opens).map(opened -> {
+                                guard.reserve(SAGA_COPIES * SagaSize.of(opened));
+                                return event.create(opened, handle.scope(), leader.now());
+                            }))
                     .orElse(null);
             if (change == null) {
                 return handle.id().incarnation() == leader.incarnation()

@@ -65,12 +65,15 @@ final class RecoveryController {
     private static Unfinished[] recover(SagaLeader leader) {
         long waitUntil = System.nanoTime() + SagaRouting.CALLBACK_WAIT.toNanos();
         SagaRows rows = leader.confirmedRows();
-        List<Saga> sagas = Stream.of(SagaPhase.ENDING, SagaPhase.FAILED)
+        // Each saga is read when it is needed, because all of them together can be very large.
+        List<SagaId> ids = Stream.of(SagaPhase.ENDING, SagaPhase.FAILED)
                 .flatMap(phase -> newest(rows, phase).stream())
-                .flatMap(id -> Stream.ofNullable(rows.find(id)))
                 .toList();
-        sagas.forEach(saga -> leader.retryNow(saga, callback -> true));
-        return sagas.stream()
+        ids.stream()
+                .flatMap(id -> Stream.ofNullable(rows.find(id)))
+                .forEach(saga -> leader.retryNow(saga, callback -> true));
+        return ids.stream()
+                .flatMap(id -> Stream.ofNullable(rows.find(id)))
                 .flatMap(saga -> unfinished(leader.awaitCallbacks(saga, waitUntil)))
                 .toArray(Unfinished[]::new);
     }

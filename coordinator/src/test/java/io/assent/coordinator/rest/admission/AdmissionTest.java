@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.FakeHeap;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,11 +24,13 @@ class AdmissionTest {
     private static final int SOFT_LIMIT = 40;
     private static final int FLOOR = 10;
     private static final int PERMITS = 128;
-    private static final long HEAP = 64 << 20;
+    private static final long SHARE = 16 << 20;
 
     private final AtomicLong nanos = new AtomicLong();
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    private final Admission admission = new Admission(SOFT_LIMIT, HEAP, Duration.ofHours(1), nanos::get, meters);
+    private final FakeHeap heap = new FakeHeap();
+    private final HeapBudget budget = new HeapBudget(SHARE, SHARE, heap, Duration.ofHours(1));
+    private final Admission admission = new Admission(SOFT_LIMIT, budget, heap, nanos::get, meters);
     private final CompletableFuture<Boolean> participant = new CompletableFuture<>();
     private final AtomicInteger started = new AtomicInteger();
 
@@ -163,5 +166,79 @@ class AdmissionTest {
                 .isInstanceOf(IllegalStateException.class);
 
         assertThat(inProgress()).isZero();
+    }
+
+    /** Runs a request on this thread, and releases its reservations as the filter does. */
+    private void inRequest(Runnable request) {
+        admission.instrument(Runnable::run).execute(() -> {
+            try {
+                request.run();
+            } finally {
+                admission.releaseReserved();
+            }
+        });
+    }
+
+    @Test
+    void aSoftLimitAboveThePermitsDoesNotAddAny() {
+        Admission generous = new Admission(100_000, budget, heap, nanos::get, new SimpleMeterRegistry());
+        startBlockedRequests(PERMITS);
+
+        assertThatThrownBy(generous::admit).hasMessageContaining("short of heap memory");
+    }
+
+    @Test
+    void theBodyOfAnotherRequestKeepsATransactionFromBeginningButItsOwnDoesNot() {
+        inRequest(() -> {
+            admission.reserve(SHARE * 13 / 16);
+
+            assertAdmits();
+            assertThat(CompletableFuture.supplyAsync(admission::tryAdmit, Thread::startVirtualThread)
+                            .join())
+                    .isNotNull();
+        });
+
+        assertThat(budget.reserved()).isZero();
+    }
+
+    @Test
+    void aLargeRequestLeavesRoomForSmallOnes() {
+        startBlockedRequests(PERMITS * 3 / 4);
+
+        inRequest(() -> {
+            assertThatThrownBy(() -> admission.reserve(SHARE / 8)).hasMessageContaining("no heap memory");
+            admission.reserve(SHARE / 32);
+        });
+
+        assertThat(budget.reserved()).isEqualTo(SHARE * 3 / 4);
+    }
+
+    @Test
+    void aRequestThatCanNeverFitIsToldNotToRetry() {
+        inRequest(() -> assertThatThrownBy(() -> admission.reserve(SHARE))
+                .hasMessageContaining("needs more than the 13 MB of heap"));
+    }
+
+    @Test
+    void aFullHeapLeavesASixteenthOfThePermits() {
+        heap.setFree(0);
+        startBlockedRequests(PERMITS / 16 - 1);
+
+        inRequest(() -> {
+            assertThat(admission.lacksPermit()).isFalse();
+            assertThat(budget.acquire()).isEqualTo(HeapBudget.Grant.RESERVED_SLOT);
+        });
+    }
+
+    @Test
+    void connectionsAndRequestsShareTheFreeHeap() {
+        heap.setFree(SHARE / 2);
+        budget.countConnections(() -> SHARE / 4);
+        assertThat(budget.allowsConnection(1_000)).isTrue();
+        inRequest(() -> assertThatThrownBy(() -> admission.reserve(SHARE / 4)).hasMessageContaining("no heap memory"));
+
+        budget.countConnections(() -> SHARE * 3 / 4);
+        assertThat(budget.allowsConnection(1_000)).isFalse();
+        assertThat(budget.allowsConnection(10)).isTrue();
     }
 }

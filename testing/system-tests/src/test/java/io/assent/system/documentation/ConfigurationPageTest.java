@@ -168,7 +168,9 @@ class ConfigurationPageTest {
                 "## Internal settings",
                 "These properties tune internal queues, delays and buffers. Keep their defaults unless a measurement shows"
                         + " the need for a change. Those under `assent.participant` belong to the SDK, and the others to"
-                        + " the coordinator. The property classes in the sources describe each one.",
+                        + " the coordinator. The property classes in the sources describe each one. With a"
+                        + " [heap](../operating/cluster.md#memory) well below 512 MB, the defaults of"
+                        + " `assent.raft.segment.size` and `assent.raft.store.buffer-size` shrink in proportion.",
                 GeneratedPage.table(internal.stream().map(ConfigurationProperty::shortRow), "Property", "Default")));
         GeneratedPage.verify("configuration.md", page + "\n");
     }
