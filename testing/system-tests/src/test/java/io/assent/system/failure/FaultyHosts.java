@@ -34,13 +34,11 @@ final class FaultyHosts implements AutoCloseable {
     /** The syncs that wait while a disk is stalled. */
     enum Stall {
         /** Those of logs. A replica can still vote, as if a small write were overtaking a large one. */
-        LOGS("fdatasync"),
-        ALL("fdatasync", "fsync");
+        LOGS,
+        ALL;
 
-        private final List<String> calls;
-
-        Stall(String... calls) {
-            this.calls = List.of(calls);
+        private List<String> calls() {
+            return this == LOGS ? List.of("fdatasync") : List.of("fdatasync", "fsync");
         }
     }
 
@@ -122,7 +120,7 @@ final class FaultyHosts implements AutoCloseable {
     /** Makes the node's syncs wait until {@link #resumeDisk} is called. */
     void stallDisk(String node, Stall stall) {
         try {
-            for (String call : stall.calls) {
+            for (String call : stall.calls()) {
                 Files.writeString(stallFile(node, call), "");
             }
         } catch (IOException e) {
@@ -131,8 +129,10 @@ final class FaultyHosts implements AutoCloseable {
     }
 
     void resumeDisk(String node) {
-        Stall.ALL.calls.forEach(
-                call -> FileSystemUtils.deleteRecursively(stallFile(node, call).toFile()));
+        Stall.ALL
+                .calls()
+                .forEach(call ->
+                        FileSystemUtils.deleteRecursively(stallFile(node, call).toFile()));
     }
 
     private Path stallFile(String node, String call) {
