@@ -235,6 +235,24 @@ tests:
           - {value: 1, labels: '{alertname="AssentActionStuck", participant="bank-a"}'}
           - {value: 1, labels: '{alertname="AssentOperatorMustLook", participant="bank-a"}'}
 
+  - name: a stall fires if it continues under each new leader, but not if it is brief or on a follower
+    interval: 10s
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1 0 0 1 1 0 0 1 1 0 0 1x19'}
+      - {series: 'assent_leader{job="assent", instance="n2", group="0"}', values: '0 1 1 0 0 1 1 0 0 1 1 0x19'}
+      - {series: 'assent_leader{job="assent", instance="n1", group="1"}', values: '1x30'}
+      - {series: 'assent_leader{job="assent", instance="n2", group="1"}', values: '0x30'}
+      - {series: 'assent_log_stalled{job="assent", instance="n2", group="1"}', values: '1x30'}
+      - {series: 'assent_log_stalled{job="assent", instance="n1", group="0"}', values: '1 0 0 0 1 0 0 0 1 0 0 0 1 0x17'}
+      - {series: 'assent_log_stalled{job="assent", instance="n2", group="0"}', values: '0 0 1 0 0 0 1 0 0 0 1 0x19'}
+      - {series: 'assent_log_stalled{job="assent", instance="n1", group="1"}', values: '0 1 1 0x27'}
+    promql_expr_test:
+      - expr: count by (alertname, group, severity) (max_over_time(ALERTS{alertstate="firing", severity="critical"}[5m]))
+        eval_time: 5m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentGroupCannotCommit", group="0", severity="critical"}'}
+      - {expr: 'count(ALERTS{severity="critical"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 0, labels: '{}'}]}
+
   - name: a heuristic outcome fires until it is resolved, unless it lasts for a single scrape
     interval: 10s
     input_series:

@@ -37,6 +37,16 @@ groups:
           description: "A group has no leader, or no node reports a group that was reported within the last day. Its transactions cannot commit, and prepared branches keep their locks."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
+      # A follower also stalls if it is cut off. The ranges bridge a change of leader, and "for" ignores a single one.
+      - alert: AssentGroupCannotCommit
+        expr: max by (job, group) (max_over_time(assent_log_stalled[30s]) and max_over_time(assent_leader[30s]) > 0) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has work, but commits nothing. Prepared branches keep their locks."
+          description: "A group has work, but commits nothing, or does so only with long interruptions."
+          runbook: docs/operating/runbook.md#a-group-cannot-commit
+
       # The leader has confirmed the failure, and has ruled out a stopped node. The ranges bridge a round without a result.
       - alert: AssentFailoverBlocked
         expr: |

@@ -6894,6 +6894,13 @@ components:
           - type: "null"
           description: whether the group could elect a successor to its leader; null
             unless the leader has reported it
+        commits:
+          type:
+          - boolean
+          - "null"
+          description: "whether the leader commits, which is false before its first\
+            \ commit and when work has waited for three seconds without one; null\
+            \ unless the leader has reported it"
       required:
       - id
       - replicas
