@@ -95,6 +95,11 @@ record CoordinatorHttp(
         return new CoordinatorHttp(connections, observer, security, requestTimeout);
     }
 
+    /** Returns a client whose requests are never abandoned, because it has its own connections and no observer. */
+    CoordinatorHttp unobserved() {
+        return new CoordinatorHttp(connections.separate(), new Observer() {}, security, requestTimeout);
+    }
+
     /** Runs code that waits for a node, and reports that wait to the observer. */
     <T> T waitingFor(URI node, Supplier<T> wait) {
         Runnable end = observer.onWait(node);

@@ -23,6 +23,11 @@ final class NodeConnections {
         this.connectTimeout = connectTimeout;
     }
 
+    /** Returns further connections with the same settings, which closing a node here does not affect. */
+    NodeConnections separate() {
+        return new NodeConnections(tls, connectTimeout);
+    }
+
     /** Returns the client for the coordinator with this base URL. */
     HttpClient to(URI node) {
         return clients.computeIfAbsent(node, this::createClient);

@@ -62,6 +62,8 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
     }
 
     private Pause begin(PauseRequest request) {
+        // Nodes that have left the cluster must not accumulate.
+        http.connections().retain(coordinators.known());
         List<String> errors = new ArrayList<>();
         for (URI node : coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP)) {
             try {
@@ -92,7 +94,8 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
     private void end(Pause pause, String advice, @Nullable Throwable failureOfReads) {
         String error;
         try {
-            TextRequests.Reply reply = requestEnd(pause);
+            TextRequests.Reply reply = http.sendForText(HttpMethod.DELETE, pause.node(), pause.path(), Map.of())
+                    .body();
             if (reply.status() == HttpStatus.NO_CONTENT.value()) {
                 return;
             }
@@ -107,20 +110,5 @@ record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) 
             broken.addSuppressed(failureOfReads);
         }
         throw broken;
-    }
-
-    /** Any node can end a pause. A repeated request cannot prove a pause that the first one has ended. */
-    private TextRequests.Reply requestEnd(Pause pause) {
-        try {
-            return http.sendForText(HttpMethod.DELETE, pause.node(), pause.path(), Map.of())
-                    .body();
-        } catch (NoResponseException e) {
-            if (!coordinators.isLost(pause.node())) {
-                throw e;
-            }
-            URI other = coordinators.inOrder(CoordinatorDirectory.FIRST_GROUP).getFirst();
-            return http.sendForText(HttpMethod.DELETE, other, pause.path(), Map.of())
-                    .body();
-        }
     }
 }

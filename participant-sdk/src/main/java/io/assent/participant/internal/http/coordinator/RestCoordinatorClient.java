@@ -136,9 +136,12 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return new TextRequests(router, http, timeout);
     }
 
-    /** Returns a client for commit pauses that shares the connections and the known nodes. */
+    /**
+     * Returns a client for commit pauses that shares the known nodes. It does not abandon a silent node, which could
+     * still begin a pause that nobody ends.
+     */
     public CommitPause commitPause() {
-        return new RestCommitPause(coordinators, http.withTimeout(PAUSE_TIMEOUT));
+        return new RestCommitPause(coordinators, http.unobserved().withTimeout(PAUSE_TIMEOUT));
     }
 
     /**

@@ -213,17 +213,24 @@ class LostHostTest {
     }
 
     @Test
-    void endsACommitPauseAtAnotherNode() {
-        leader = "n1";
+    void doesNotBeginASecondCommitPauseWhenOtherRequestsLeaveItsNode() throws Exception {
+        first.freeze();
+        CountDownLatch requested = new CountDownLatch(1);
+        first.beforeResponse = exchange -> {
+            requested.countDown();
+            first.resumed.await();
+        };
+        Future<Integer> total = threads.submit(() -> client.commitPause().during(() -> 200));
+        requested.await();
 
-        int total = client.commitPause().during(() -> {
-            first.freeze();
-            leader = "n2";
-            return 200;
-        });
+        // Each request starts at the next node, so one of these leaves the first.
+        startCommit().get();
+        startCommit().get();
+        first.resumed.countDown();
 
-        assertThat(total).isEqualTo(200);
-        assertThat(second.requests).containsExactly("DELETE /v1/pauses/p1");
+        assertThat(total.get()).isEqualTo(200);
+        assertThat(first.requests).anyMatch(request -> request.endsWith("/commit"));
+        assertThat(second.requests).noneMatch(request -> request.contains(ApiPaths.PAUSES));
     }
 
     @ParameterizedTest
