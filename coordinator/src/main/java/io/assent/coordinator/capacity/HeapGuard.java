@@ -70,7 +70,7 @@ final class HeapGuard {
         if (shortage) {
             long recovered = share(RECOVERY_PERCENT);
             shortage = used > recovered && (!isCollectionDue() || collect() > recovered);
-        } else if (used > limit() && used > lowestUse + share(GROWTH_PERCENT)) {
+        } else if (used > limit() && hasGrownTo(used)) {
             shortage = collect() > limit();
         }
         return shortage;
@@ -102,7 +102,9 @@ final class HeapGuard {
     }
 
     private synchronized boolean holdsAtMostWithoutGarbage(long bytes) {
-        boolean holds = heap.survivors() <= bytes || (isCollectionDue() && collect() <= bytes);
+        long used = heap.survivors();
+        boolean mayBeGarbage = isCollectionDue() || (lowestUse <= bytes && hasGrownTo(used));
+        boolean holds = used <= bytes || (mayBeGarbage && collect() <= bytes);
         if (!holds) {
             lacksRoomUntil = nanos.getAsLong() + MIN_PAUSE_NANOS;
         }
@@ -112,6 +114,10 @@ final class HeapGuard {
     /** Returns whether a request has found no room within the last two seconds. */
     synchronized boolean hasLackedRoom() {
         return nanos.getAsLong() - lacksRoomUntil < 0;
+    }
+
+    private boolean hasGrownTo(long used) {
+        return used > lowestUse + share(GROWTH_PERCENT);
     }
 
     private boolean isCollectionDue() {

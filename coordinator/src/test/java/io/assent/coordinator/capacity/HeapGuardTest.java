@@ -112,6 +112,27 @@ class HeapGuardTest {
     }
 
     @Test
+    void garbageDoesNotKeepARequestOutSoonAfterACollection() {
+        fill(500, 400);
+        assertThat(guard.isAtMost(60)).isTrue();
+
+        fill(500, 200);
+
+        assertThat(guard.isAtMost(60)).isTrue();
+    }
+
+    @Test
+    void liveDataJustBelowALimitCausesNoSeriesOfCollections() {
+        fill(590, 400);
+        assertThat(guard.isAtMost(60)).isTrue();
+
+        fill(590, 20);
+
+        assertThat(guard.isAtMost(60)).isFalse();
+        assertThat(collections).isEqualTo(1);
+    }
+
+    @Test
     void requestsThatDoNotFitShareOneCollection() {
         fill(800, 0);
 
