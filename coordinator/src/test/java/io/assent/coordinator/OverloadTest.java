@@ -183,19 +183,42 @@ class OverloadTest {
     }
 
     @Test
+    void doesNotDenyTheEffectOfASubmittedItemThatItHasNoRoomToForward() {
+        String item = "{'transaction':'" + group.issue() + "','commit':{}}";
+        group.respondWith(LeaderResponse.Plain.LEADER_CHANGED);
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
+        try {
+            // They exceed what a full heap guarantees to requests. The rest holds the batch, but few forwarded items.
+            block(PERMITS / 8, unblock);
+            heap.setFree(PERMITS / 7 * (128L << 10) + (4L << 20));
+
+            String lines = api.post("/v1/batch", "{'requests':[" + (item + ",").repeat(255) + item + "]}")
+                    .response()
+                    .body();
+
+            assertThat(lines).contains("no heap memory to forward").doesNotContain(ProblemType.OVERLOADED.urn());
+        } finally {
+            unblock.complete(true);
+        }
+    }
+
+    private void block(int requests, CompletableFuture<Boolean> unblock) {
+        AtomicInteger running = new AtomicInteger();
+        for (int i = 0; i < requests; i++) {
+            server.execute(() -> {
+                running.incrementAndGet();
+                unblock.join();
+            });
+        }
+        await().atMost(Duration.ofMinutes(1)).until(() -> running.get() == requests);
+    }
+
+    @Test
     void keepsTheLastPermitsForRequestsThatDoNotWaitForParticipants() {
         String transaction = abortedTransaction();
         CompletableFuture<Boolean> unblock = new CompletableFuture<>();
-        AtomicInteger running = new AtomicInteger();
-        int blocked = PERMITS * 31 / 32;
         try {
-            for (int i = 0; i < blocked; i++) {
-                server.execute(() -> {
-                    running.incrementAndGet();
-                    unblock.join();
-                });
-            }
-            await().atMost(Duration.ofMinutes(1)).until(() -> running.get() == blocked);
+            block(PERMITS * 31 / 32, unblock);
 
             api.post(transaction + "/commit", "{}").expect(ProblemType.OVERLOADED);
             api.post(transaction + "/abort", "{}").expect(200);

@@ -132,11 +132,23 @@ final class BatchResponse {
     }
 
     private void route(Part part, LeaderCall call) {
-        guard.reserve(ROUTED_ITEM_BYTES);
+        reserveRouting();
         BatchRequest.Item item = part.item();
         IncomingRequest itemRequest =
                 batchRequest.part(part.path(), item.key(), () -> RestJson.STRICT.writeValueAsBytes(item.body()));
         Thread.startVirtualThread(() -> run(part, () -> respond(part, call.await(routing, itemRequest))));
+    }
+
+    /** Status 429 would deny that a deposed leader has executed the item, and status 413 would prevent its retry. */
+    private void reserveRouting() {
+        try {
+            guard.reserve(ROUTED_ITEM_BYTES);
+        } catch (RejectedRequestException e) {
+            throw RejectedRequestException.of(
+                    ProblemType.NOT_READY,
+                    "This node has no heap memory to forward the request, which may have taken effect. Retry the same"
+                            + " request after the Retry-After delay.");
+        }
     }
 
     /** May be called on any thread. A line is created only when it is written, because it can be very long. */
