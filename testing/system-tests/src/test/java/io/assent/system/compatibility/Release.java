@@ -49,9 +49,9 @@ public record Release(String commit) {
                 .toList();
     }
 
-    /** Returns the oldest and the newest release, or all of them in the full tier. */
+    /** Returns the newest release, or all of them in the full tier. */
     static List<Release> sample() {
-        return Sample.of(all(), List.of(all().getFirst(), all().getLast()));
+        return Sample.of(all(), List.of(all().getLast()));
     }
 
     static Stream<Release> early() {

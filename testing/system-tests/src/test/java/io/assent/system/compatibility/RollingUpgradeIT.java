@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.FailoverDrill;
 import io.assent.system.TestJars;
@@ -29,9 +28,9 @@ import org.springframework.util.function.ThrowingConsumer;
 
 /**
  * Tests that an upgrade under load loses no outcome. Each test upgrades the coordinators of a release, rolls back,
- * upgrades again and raises the cluster version. CI runs only the test of a single node.
+ * upgrades again and raises the cluster version.
  */
-@SystemTest
+@FullTierTest
 class RollingUpgradeIT {
 
     private static final String INSTALLED_BY_CURRENT = "Installed the leader's snapshot";
@@ -77,7 +76,6 @@ class RollingUpgradeIT {
         assertReleaseRejectsTheData(0);
     }
 
-    @FullTierTest
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#early")
     void threeNodesKeepEveryOutcomeThroughUpgradeAndRollbackUnderLoad(Release release) throws IOException {
@@ -109,7 +107,6 @@ class RollingUpgradeIT {
         System.out.println("Upgraded from " + release + " with " + load);
     }
 
-    @FullTierTest
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#later")
     void keepsOutcomesThroughUpgradeAndRollbackAtTheClusterVersionOfTheRelease(Release release) throws IOException {

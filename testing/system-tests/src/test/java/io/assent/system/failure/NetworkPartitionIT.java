@@ -10,9 +10,7 @@ import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierPart;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
-import io.assent.system.Sample;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.nio.file.Path;
@@ -29,12 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that outcomes stay consistent during network partitions, while the banks transfer money. The test isolates the
  * leader, separates the leader from one bank, and isolates a follower together with one bank. The majority side
- * continues, and the minority side reports only outcomes that it can prove. Clients reach both sides throughout. CI
- * runs only the first of these partitions.
+ * continues, and the minority side reports only outcomes that it can prove. Clients reach both sides throughout.
  */
 @Tag("U5")
-@SystemTest
-@Sampled
+@FullTierTest
 @Tag(FullTierPart.CRASHES)
 class NetworkPartitionIT {
 
@@ -73,7 +69,7 @@ class NetworkPartitionIT {
     void minorityNeverReportsAnOutcomeThatContradictsTheMajority_U5() throws Exception {
         Optional<String> unavailableReason = Network.unavailableReason();
         assumeTrue(unavailableReason.isEmpty(), () -> "No network to cut: " + unavailableReason.orElse(""));
-        List<Isolated> partitions = Sample.of(List.of(Isolated.values()), List.of(Isolated.LEADER));
+        List<Isolated> partitions = List.of(Isolated.values());
         network = Network.of(List.of("n1", "n2", "n3", "bank-a", "bank-b"));
         cluster = new LocalCluster(
                 Timeouts.withSlowElections(TestJars.coordinator()
