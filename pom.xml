@@ -87,6 +87,7 @@
         <feign.version>13.17</feign.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <helm-java.version>0.0.21</helm-java.version>
+        <japicmp.version>1.1.0</japicmp.version>
         <jdbi.version>3.56.0</jdbi.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <!-- MyBatis-Plus does not run on 3.6. -->
@@ -743,7 +744,6 @@
                             <staleDataPath>${project.build.directory}/site-javadoc/inputs.txt</staleDataPath>
                             <header><![CDATA[<a href="{@docRoot}/../docs/index.html" style="color: inherit">Manual</a>]]></header>
                             <bottom>Assent is licensed under the Apache License, Version 2.0.</bottom>
-                            <nodeprecatedlist>true</nodeprecatedlist>
                             <use>false</use>
                             <doclint>reference</doclint>
                             <!-- Resolving links to other projects would need the network. -->
@@ -792,7 +792,6 @@
                         <artifactId>maven-javadoc-plugin</artifactId>
                         <configuration>
                             <excludePackageNames>*.autoconfigure:*.internal.*</excludePackageNames>
-                            <nodeprecatedlist>true</nodeprecatedlist>
                             <doclint>none</doclint>
                             <quiet>true</quiet>
                             <!-- Resolving links to other projects would need the network. -->

@@ -544,8 +544,6 @@
                         <artifactId>maven-javadoc-plugin</artifactId>
                         <configuration>
                             <excludePackageNames>*.autoconfigure:*.internal.*</excludePackageNames>
-                            <!-- The list of deprecated members would include the hidden ones. -->
-                            <nodeprecatedlist>true</nodeprecatedlist>
                             <doclint>all,-missing</doclint>
                             <failOnWarnings>true</failOnWarnings>
                             <quiet>true</quiet>

@@ -220,7 +220,7 @@ groups:
           description: "A coordinator keeps receiving Raft requests from another cluster, or with another secret."
           runbook: docs/operating/runbook.md#a-node-rejects-raft-requests
 
-      # An earlier release has neither metric, so the counts differ until every node is upgraded.
+      # The counts differ while a node is down, which may run another release.
       - alert: AssentVersionNotRaised
         expr: |
           min by (job) (assent_cluster_version) < min by (job) (assent_cluster_version_supported)

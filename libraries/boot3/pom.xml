@@ -237,7 +237,6 @@
                         <artifactId>maven-javadoc-plugin</artifactId>
                         <configuration>
                             <excludePackageNames>*.autoconfigure:*.internal.*</excludePackageNames>
-                            <nodeprecatedlist>true</nodeprecatedlist>
                             <doclint>none</doclint>
                             <quiet>true</quiet>
                             <!-- Resolving links to other projects would need the network. -->

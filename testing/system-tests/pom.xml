@@ -205,6 +205,12 @@
                     <scope>test</scope>
                 </dependency>
                 <dependency>
+                    <groupId>com.github.siom79.japicmp</groupId>
+                    <artifactId>japicmp</artifactId>
+                    <version>${japicmp.version}</version>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
                     <groupId>org.wiremock</groupId>
                     <artifactId>wiremock-standalone</artifactId>
                     <scope>test</scope>

@@ -3,12 +3,12 @@ import { randomUUID } from "node:crypto";
 import type { IncomingMessage, RequestListener } from "node:http";
 import { after, describe, it } from "node:test";
 import { Assent, type Database, PermanentCompensationError, type Saga, SagaCancelledError } from "@assent/client";
-import { sagas } from "@assent/client/express";
-import { sagas as fastifySagas } from "@assent/client/fastify";
-import { sagas as honoSagas } from "@assent/client/hono";
-import { sagas as koaSagas } from "@assent/client/koa";
+import { endpoints } from "@assent/client/express";
+import { endpoints as fastifyEndpoints } from "@assent/client/fastify";
+import { endpoints as honoEndpoints } from "@assent/client/hono";
+import { endpoints as koaEndpoints } from "@assent/client/koa";
 import { mysql } from "@assent/client/mysql2";
-import { sagas as nestSagas } from "@assent/client/nestjs";
+import { endpoints as nestEndpoints } from "@assent/client/nestjs";
 import { postgres } from "@assent/client/pg";
 import { getRequestListener } from "@hono/node-server";
 import { Body, Controller, Module, Post } from "@nestjs/common";
@@ -56,7 +56,7 @@ const nest =
         class Application {}
 
         const app = await NestFactory.create(Application, adapter, { logger: false });
-        await app.use(nestSagas(assent)).init();
+        await app.use(nestEndpoints(assent)).init();
         if (adapter instanceof FastifyAdapter) await adapter.getInstance().ready();
         return (request, response) => app.getHttpServer().emit("request", request, response);
     };
@@ -64,23 +64,23 @@ const frameworks = {
     Express: (assent, route) =>
         express()
             .set("env", "test")
-            .use(sagas(assent), express.json())
+            .use(endpoints(assent), express.json())
             .post("/", (req, res, next) => route(req.body).then((result) => res.json(result), next)),
     async Fastify(assent, route) {
-        const app = createFastify().addHook("onRequest", fastifySagas(assent));
+        const app = createFastify().addHook("onRequest", fastifyEndpoints(assent));
         await app.post("/", ({ body }) => route(body as Order)).ready();
         return app.routing;
     },
     Koa: (assent, route) =>
         new Koa()
-            .use(koaSagas(assent))
+            .use(koaEndpoints(assent))
             .use(async (ctx) => (ctx.body = await route((await json(ctx.req)) as Order)))
             .callback(),
     Hono: (assent, route) =>
         getRequestListener(
             new Hono()
                 .onError((_, c) => c.text("Failed", 500))
-                .use(honoSagas(assent))
+                .use(honoEndpoints(assent))
                 .post("/", async (c) => c.json(await route(await c.req.json()))).fetch,
         ),
     "NestJS on Express": nest(new ExpressAdapter()),

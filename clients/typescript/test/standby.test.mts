@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, it } from "node:test";
 import { Assent, TransactionAbortedError } from "@assent/client";
-import { sagas } from "@assent/client/express";
+import { endpoints } from "@assent/client/express";
 import { postgres } from "@assent/client/pg";
 import pg from "pg";
 import { coordinator, eventually, insert, POST, serve, signal, Site } from "./support.mjs";
@@ -11,7 +11,7 @@ import { coordinator, eventually, insert, POST, serve, signal, Site } from "./su
 const alpha = await Site.open("ALPHA");
 const pool = new pg.Pool({ connectionString: alpha.url });
 const service = await serve((request, response) =>
-    sagas(assent)(request, response, async () => {
+    endpoints(assent)(request, response, async () => {
         const work = ({ db }: { db: pg.ClientBase }) => write(db, request.url!.slice(1));
         await assent.branch(request, response, work, { outside: "local" }).catch(() => (response.statusCode = 500));
         response.end();

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, describe, it } from "node:test";
 import { Assent, type StepDefinition } from "@assent/client";
-import { sagas } from "@assent/client/express";
+import { endpoints } from "@assent/client/express";
 import { postgres, type PostgresDb } from "@assent/client/pg";
 import pg from "pg";
 import { z } from "zod";
@@ -33,7 +33,7 @@ function deploy(definition: Definition) {
         database: postgres(pool),
     });
     const step = assent.step("charge", { run: ignore, compensate: ignore, ...definition });
-    deployed = { step, middleware: sagas(assent) };
+    deployed = { step, middleware: endpoints(assent) };
     return { assent, step };
 }
 

@@ -152,7 +152,7 @@ browse("the menu of a phone leads to a guide, whose example can be downloaded", 
 });
 
 browse("the Javadoc has the packages for applications and no others", {}, async (page) => {
-    const api = repository.read("testing/system-tests/src/test/java/io/assent/system/compatibility/DocumentedApi.java");
+    const api = repository.read("testing/system-tests/src/test/java/io/assent/system/compatibility/PublicApiTest.java");
     await open(page, "/");
     await page.locator(".VPNavBar").getByText("Javadoc").click();
     await page.waitForURL("/javadoc/index.html");

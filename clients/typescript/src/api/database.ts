@@ -34,8 +34,6 @@ export interface Database<Db> {
     readonly shared?: object;
     /** Starts to watch the application's use of the pool. A use that calls `check` fails inside a transaction. */
     watch(check: Check, ambient: Ambient): void;
-    /** @deprecated The client does not call this method. */
-    watchWrites?(db: Db): Db;
     borrow(): Promise<BorrowedConnection<Db>>;
 }
 

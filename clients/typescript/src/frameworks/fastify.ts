@@ -139,6 +139,3 @@ export function endpoints(
             ({ status, headers, text }) => void reply.code(status).headers(headers).send(text),
         );
 }
-
-/** The earlier name of {@link endpoints}. */
-export const sagas = endpoints;

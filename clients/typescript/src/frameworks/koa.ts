@@ -87,6 +87,3 @@ export function endpoints(
             (): unknown => Reflect.get(ctx.request, "body"),
         );
 }
-
-/** The earlier name of {@link endpoints}. */
-export const sagas = endpoints;

@@ -23,6 +23,3 @@ export function endpoints(
         });
     };
 }
-
-/** The earlier name of {@link endpoints}. */
-export const sagas = endpoints;

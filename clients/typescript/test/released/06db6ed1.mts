@@ -58,7 +58,6 @@ interface Database<Db> {
     readonly driver: "pg" | "mysql2" | "mariadb";
     readonly isolation?: string | undefined;
     watch: (check: (hint?: string) => void) => void;
-    watchWrites?: (db: Db) => Db;
     borrow: () => Promise<Lease<Db>>;
 }
 

@@ -204,7 +204,7 @@ POST /v1/pauses:
     invalid-request: The limit is out of range, or `participants` is empty, too long, or has a malformed ID.
     pause-refused: >-
       An earlier commit did not finish within the limit, the request did not get its turn, a new leader has not yet
-      settled earlier `PAXOS_COMMIT` transactions, or a group's leader runs a release without commit pauses.
+      settled earlier `PAXOS_COMMIT` transactions.
 
 DELETE /v1/pauses/{id}:
   operationId: endPause

@@ -46,9 +46,6 @@ server:
 
 management:
   metrics:
-    observations:
-      # Keeps meters such as http.server.requests.active, which Spring Boot omits since 4.2.
-      include-active-long-task-timer: true
     system:
       diskspace:
         # Report the data volume instead of the working directory.

@@ -18,10 +18,6 @@ server:
   port: 8090
 
 management:
-  metrics:
-    observations:
-      # Keeps meters such as http.server.requests.active, which Spring Boot omits since 4.2.
-      include-active-long-task-timer: true
   endpoints:
     web:
       exposure:

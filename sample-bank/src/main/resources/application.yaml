@@ -37,10 +37,6 @@ server:
   shutdown: graceful
 
 management:
-  metrics:
-    observations:
-      # Keeps meters such as http.server.requests.active, which Spring Boot omits since 4.2.
-      include-active-long-task-timer: true
   endpoints:
     web:
       exposure:

@@ -73,7 +73,8 @@ class SagasTest {
                                 null,
                                 null,
                                 List.of(),
-                                settlement)),
+                                settlement,
+                                null)),
                 null);
     }
 

@@ -153,23 +153,11 @@ class CommonRulesTest {
         assertThat(reply.text("/type")).isEqualTo("about:blank");
     }
 
-    /** The manual describes only JSON, but released coordinators have also accepted YAML. */
-    @Test
-    void readsAYamlBody() {
-        HttpRequest.Builder request = HttpRequest.newBuilder()
-                .header("Content-Type", "application/yaml")
-                .POST(BodyPublishers.ofString("timeout: never"));
-
-        Api.Reply reply = api.send(request, "/v1/transactions").expect(400);
-
-        assertThat(reply.fields()).containsExactly("timeout");
-    }
-
-    @Test
-    void rejectsABodyThatIsNotSentAsJson() {
-        HttpRequest.Builder form = HttpRequest.newBuilder()
-                .header("Content-Type", "application/x-www-form-urlencoded")
-                .POST(BodyPublishers.ofString("{}"));
+    @ParameterizedTest
+    @ValueSource(strings = {"application/x-www-form-urlencoded", "application/yaml"})
+    void rejectsABodyThatIsNotSentAsJson(String type) {
+        HttpRequest.Builder form =
+                HttpRequest.newBuilder().header("Content-Type", type).POST(BodyPublishers.ofString("{}"));
 
         Api.Reply reply = api.send(form, "/v1/transactions").expect(415);
 

@@ -27,7 +27,6 @@ final class LraParticipant implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
     private final Map<String, Response> responses = new ConcurrentHashMap<>();
-    private final Map<String, Response> withoutSaga = new ConcurrentHashMap<>();
     private volatile CompletableFuture<Boolean> responsive = CompletableFuture.completedFuture(true);
 
     /** A received request. {@code line} is its method and path. */
@@ -49,10 +48,7 @@ final class LraParticipant implements AutoCloseable {
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = exchange.getRequestURI().getPath();
-            Response usual = responses.getOrDefault(path, new Response(200, "", CONFIRMED));
-            Response response = exchange.getRequestHeaders().containsKey("Long-Running-Action")
-                    ? usual
-                    : withoutSaga.getOrDefault(path, usual);
+            Response response = responses.getOrDefault(path, new Response(200, "", CONFIRMED));
             String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
             calls.add(new Call(exchange.getRequestMethod() + " " + path, exchange.getRequestHeaders(), body));
             responsive.join();
@@ -80,14 +76,6 @@ final class LraParticipant implements AutoCloseable {
 
     void respond(String path, int status, String body, Map<String, String> headers) {
         responses.put(path, new Response(status, body, headers));
-    }
-
-    void rejectWithoutSaga(String path, String body) {
-        rejectWithoutSaga(path, body, Map.of());
-    }
-
-    void rejectWithoutSaga(String path, String body, Map<String, String> headers) {
-        withoutSaga.put(path, new Response(400, body, headers));
     }
 
     void respondWithLocation(String path, int status, String location) {

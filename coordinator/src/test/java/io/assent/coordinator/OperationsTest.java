@@ -99,8 +99,7 @@ class OperationsTest {
                         "assent_transactions_total{outcome=\"aborted\",protocol=\"two_phase\",reason=\"timeout\"} 1.0")
                 .contains("assent_phase_seconds_bucket{phase=\"preparing\"")
                 .contains("assent_branches_pending{group=\"0\"} 1.0")
-                .contains("assent_indoubt_age_seconds{group=\"0\"}")
-                .contains("http_server_requests_active_seconds_count");
+                .contains("assent_indoubt_age_seconds{group=\"0\"}");
     }
 
     @Test

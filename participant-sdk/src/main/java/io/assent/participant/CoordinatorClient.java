@@ -35,9 +35,7 @@ public interface CoordinatorClient {
      * Returns the base URLs of all coordinators that may be contacted, without a trailing slash. These are the
      * configured coordinators and the nodes that they have reported.
      */
-    default List<URI> nodes() {
-        return coordinators();
-    }
+    List<URI> nodes();
 
     /**
      * Begins a transaction without an idempotency key. A retry may begin a second transaction, which remains unused and
@@ -61,10 +59,7 @@ public interface CoordinatorClient {
      * @param key 1 to 128 visible ASCII characters
      * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
-    default KeyedBegin begin(BeginRequest request, String key, Deadline until) {
-        throw new UnsupportedOperationException(getClass().getName()
-                + " does not support idempotency keys. Implement or delegate begin(BeginRequest, String, Deadline).");
-    }
+    KeyedBegin begin(BeginRequest request, String key, Deadline until);
 
     /**
      * Enlists a branch, so that the coordinators know of it even if the initiator never sees a response that names it.
@@ -97,44 +92,29 @@ public interface CoordinatorClient {
     /**
      * Requests abort and lists the known branches, so that they are notified immediately and release their locks.
      *
-     * <p>The default implementation ignores the branches, which leaves them to time out.
-     *
      * @param message a human-readable reason, or null
      * @param branches the branches reported in responses; they need not be enlisted
      * @return ABORTED, or COMMITTED if commit had already been decided
      * @throws OutcomeUnknownException if no coordinator reported the outcome in time, or it has been forgotten
      */
-    default Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
-        return abort(transaction, message, until);
-    }
+    Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until);
 
-    /** Requests abort, with a deadlock as the reason. The default implementation requests an ordinary abort. */
-    default Outcome abortAsVictim(
-            TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
-        return abort(transaction, message, branches, until);
-    }
+    /** Requests abort, with a deadlock as the reason. */
+    Outcome abortAsVictim(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until);
 
     /**
      * Reports which branches wait for which, and returns the victims of deadlocks among them.
      *
-     * @throws CoordinatorUnavailableException if no coordinator responded in time, or this client does not override
-     *     this method
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
-    default VictimsView reportWaits(WaitReport report, Deadline until) {
-        throw new CoordinatorUnavailableException(
-                getClass().getName() + " does not report waits. Implement or delegate reportWaits.", null);
-    }
+    VictimsView reportWaits(WaitReport report, Deadline until);
 
     /**
      * Reports the actions that a participant has been unable to confirm or cancel, so that the console shows them.
      *
-     * @throws CoordinatorUnavailableException if no coordinator responded in time, or this client does not override
-     *     this method
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
-    default void reportActions(ActionReport report, Deadline until) {
-        throw new CoordinatorUnavailableException(
-                getClass().getName() + " does not report actions. Implement or delegate reportActions.", null);
-    }
+    void reportActions(ActionReport report, Deadline until);
 
     /**
      * Returns the state of a transaction. The read is linearizable.
@@ -161,12 +141,7 @@ public interface CoordinatorClient {
     /**
      * Returns the public keys that verify the signatures on the coordinators' requests to participants.
      *
-     * @throws CoordinatorUnavailableException if no coordinator responded in time, or this client does not override
-     *     this method
+     * @throws CoordinatorUnavailableException if no coordinator responded in time
      */
-    default KeysView keys(Deadline until) {
-        throw new CoordinatorUnavailableException(
-                getClass().getName() + " does not fetch the coordinators' keys. Implement or delegate keys(Deadline).",
-                null);
-    }
+    KeysView keys(Deadline until);
 }

@@ -1,5 +1,6 @@
 package io.assent.participant;
 
+import io.assent.participant.internal.context.IncomingCall;
 import java.util.Optional;
 import org.springframework.core.NestedRuntimeException;
 
@@ -24,7 +25,8 @@ public class WorkOutsideBranchException extends NestedRuntimeException {
                         .flatMap(TransactionContext::idIfBegun)
                         .map(id -> " (transaction " + id + ")")
                         .orElse(""));
-        Optional.ofNullable(TransactionContext.current())
-                .ifPresent(context -> context.state.incoming().recordRejection(message));
+        if (TransactionContext.current() instanceof IncomingCall.Owner context) {
+ context.incoming().recordRejection(message);
+}
     }
 }

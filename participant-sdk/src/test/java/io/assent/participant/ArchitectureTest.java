@@ -37,7 +37,10 @@ class ArchitectureTest {
     private static final String WAITS = "io.assent.protocol.deadlock";
     private static final String ROOT = "io.assent.participant";
     private static final String CONTEXT = "io.assent.participant.internal.context";
-    private static final String INITIATOR = "io.assent.participant.initiator";
+    private static final String STATE = "io.assent.participant.internal.state";
+    private static final String RESOURCE = "io.assent.participant.internal.resource";
+    private static final String INITIATOR_API = "io.assent.participant.initiator";
+    private static final String INITIATOR = "io.assent.participant.internal.initiator";
     private static final String ADVICE = "io.assent.participant.internal.advice";
     private static final String BRANCH = "io.assent.participant.internal.xa.branch";
     private static final String SPRING = "io.assent.participant.internal.xa.spring";
@@ -64,13 +67,23 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule INITIATOR_DOES_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(
-            INITIATOR, "a service may begin transactions and hold no resource", ROOT, CONTEXT, IDS, API);
+            INITIATOR,
+            "a service may begin transactions and hold no resource",
+            ROOT,
+            INITIATOR_API,
+            CONTEXT,
+            STATE,
+            ADVICE,
+            IDS,
+            API);
 
     @ArchTest
     static final ArchRule BRANCHES_DO_NOT_DEPEND_ON_RESOURCE_KINDS = HouseRules.arrow(
             BRANCH,
             "a resource kind is added without changing the branch life cycle",
             ROOT,
+            STATE,
+            RESOURCE,
             ADVICE,
             THREADS,
             IDS,
@@ -102,7 +115,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule PROPAGATION_DOES_NOT_DEPEND_ON_OTHER_HTTP_JOBS = noClasses()
             .that(are(HouseRules.MAIN_CODE))
-            .and(resideInAnyPackage(PROPAGATION, ROOT + ".internal.transaction", ROOT + ".internal.initiator"))
+            .and(resideInAnyPackage(PROPAGATION, ROOT + ".internal.transaction", INITIATOR))
             .should()
             .dependOnClassesThat(resideInAnyPackage(HTTP + ".coordinator", HTTP + ".endpoint", XA))
             .because("propagation reaches the coordinators only through CoordinatorClient");
@@ -112,6 +125,8 @@ class ArchitectureTest {
             SPRING,
             "units of work reach their resource only through BranchAccess",
             ROOT,
+            STATE,
+            RESOURCE,
             CONTEXT,
             ADVICE,
             THREADS,
@@ -136,6 +151,7 @@ class ArchitectureTest {
             ACTION,
             "actions reach the database only through their journal",
             ROOT,
+            STATE,
             ACTION_API,
             JOURNAL,
             VALUE,

@@ -103,7 +103,6 @@ class PackagesTest {
                 .containsExactly("Fenced", "Inline", "Second");
     }
 
-    /** The released {@code ContextState} must stay in a public package, and keeps its parts in the context package. */
     @Test
     void publicPackagesDependOnNoInternalPackageExceptThatOfTheContext() {
         assertThat(classesIn(forUsers)
@@ -114,7 +113,7 @@ class PackagesTest {
     }
 
     @Test
-    void onlyHiddenTypesExposeAnInternalTypeInAPublicSignature() {
+    void noPublicSignatureHasAnInternalType() {
         assertThat(classesIn(forUsers)
                         .flatMap(type -> type.getAllMembers().stream())
                         .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC)
@@ -122,10 +121,10 @@ class PackagesTest {
                         .filter(member -> member.getAllInvolvedRawTypes().stream()
                                 .anyMatch(used -> internal.contains(used.getPackageName())))
                         .map(member -> member.getOwner().reflect().getNestHost().getSimpleName()))
-                .containsOnly("ContextState", "BranchField");
+                .isEmpty();
     }
 
-    /** Auto-configuration classes are exempt, because Spring Boot instantiates them by name. */
+    /** Auto-configuration classes and accessors are exempt, because a library instantiates them by name. */
     @Test
     void internalTypeIsPublicOnlyIfAnotherPackageUsesIt() {
         Predicate<JavaClass> needed = type -> type.getDirectDependenciesToSelf().stream()
@@ -134,6 +133,7 @@ class PackagesTest {
         assertThat(classesIn(internal)
                         .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
                         .filter(type -> !type.getPackageName().endsWith(".autoconfigure"))
+                        .filter(type -> !type.getName().endsWith("ContextAccessor"))
                         .filter(type -> !type.getName().endsWith("ActionInterceptor$Step")) // For assent-test.
                         .filter(needed.negate()))
                 .isEmpty();

@@ -1,6 +1,6 @@
 package io.assent.resolver;
 
-import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
 import io.assent.protocol.participant.BranchEvent.FoundPrepared;

@@ -1,7 +1,7 @@
 package io.assent.resolver;
 
-import io.assent.participant.BranchResource;
-import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.protocol.TransactionId;
 import java.util.Set;
 

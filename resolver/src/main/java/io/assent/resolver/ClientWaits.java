@@ -1,6 +1,5 @@
 package io.assent.resolver;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.facts.Dialect;
@@ -9,6 +8,7 @@ import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.LockWaits;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.xa.branch.WaitSource;
 import io.assent.participant.internal.xa.resource.DatabaseWaits;
 import io.assent.protocol.AbortReason;

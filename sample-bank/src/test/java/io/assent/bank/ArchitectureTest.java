@@ -15,7 +15,8 @@ class ArchitectureTest {
     @ArchTest
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
+    /** The exception lets the audits of the demo and the tests list the prepared branches. */
     @ArchTest
-    static final ArchRule BANK_USES_NO_INTERNAL_CLASSES =
-            HouseRules.usesNoInternals("the sample shows that an application needs only the public API");
+    static final ArchRule BANK_USES_NO_INTERNAL_CLASSES = HouseRules.usesNoInternals(
+            "the sample shows that an application needs only the public API", "BranchResource");
 }

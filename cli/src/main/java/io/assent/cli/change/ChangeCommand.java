@@ -40,7 +40,7 @@ abstract class ChangeCommand implements Callable<Integer> {
     /** Rejects mistakes that the cluster would not report. */
     void validate(ApiClient client) {}
 
-    /** Returns the plan. It must not send the request of the change, which an earlier release would execute. */
+    /** Returns the plan. */
     abstract PlanView plan(ApiClient client);
 
     /** Requests the change, and returns the query for its progress. */

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The clocks and replica sizes of the nodes that have reported them. Earlier releases report none. */
+/** The clocks and replica sizes of the nodes that have reported them. */
 public record Measurements(List<MeasurementsView.Node> nodes, List<MissingNodeView> missing) {
 
     public static Measurements fetch(ApiClient client) {

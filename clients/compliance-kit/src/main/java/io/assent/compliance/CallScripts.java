@@ -130,12 +130,6 @@ final class CallScripts {
         }
     }
 
-    static void copiedProof(Trial trial) {
-        if (trial.open("TWO_PHASE", Transaction::callUnseenWithProof).tryCommit()) {
-            throw new Violation("The transaction committed without the branch after a call with Assent-Path.");
-        }
-    }
-
     static void cachedResponse(Trial trial) {
         trial.open("TWO_PHASE", CallScripts::callAndCheckHeaders).commit();
     }

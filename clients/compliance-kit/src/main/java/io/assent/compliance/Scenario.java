@@ -135,11 +135,6 @@ public enum Scenario {
             CallScripts::lostHeader,
             "The transaction aborts if a gateway drops Assent-Branch.",
             "Enlist the branch at the coordinator before you respond to the call."),
-    COPIED_PROOF(
-            Stage.CONCURRENT,
-            CallScripts::copiedProof,
-            "A branch enlists even if a caller of an earlier release sends a proof in Assent-Path.",
-            "Enlist the branch whatever the value of Assent-Path."),
     CACHED_RESPONSE(
             Stage.CONCURRENT,
             CallScripts::cachedResponse,

@@ -82,12 +82,6 @@ final class Transaction {
         return send(Map.of(), Map.of("amount", AMOUNT));
     }
 
-    /** Like {@link #callUnseen}, with a value of {@code Assent-Path} that callers of earlier releases send. */
-    Response callUnseenWithProof() {
-        String proof = "proven;route=\"1\";instance=\"another\";call=1";
-        return send(Map.of("Assent-Path", proof), Map.of("amount", AMOUNT));
-    }
-
     private Response send(Map<String, String> furtherHeaders, Map<String, Object> body) {
         Map<String, String> headers = new HashMap<>(furtherHeaders);
         headers.put("Assent-Transaction", id);

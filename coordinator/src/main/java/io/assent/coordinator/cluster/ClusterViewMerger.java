@@ -2,7 +2,6 @@ package io.assent.coordinator.cluster;
 
 import io.assent.coordinator.routing.LocalClusterView;
 import io.assent.protocol.api.ClusterView;
-import io.assent.protocol.state.ClusterVersion;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -27,10 +26,7 @@ record ClusterViewMerger(List<ClusterView> all) {
                 own.handedOverVotes());
     }
 
-    /**
-     * Merges the state of a node, which is up only if it has reported so itself. A node that reports no cluster
-     * versions runs a release that has none.
-     */
+    /** Merges the state of a node, which is up only if it has reported so itself. */
     private ClusterView.Node node(ClusterView.Node seen) {
         return all.stream()
                 .flatMap(view -> view.nodes().stream())
@@ -41,8 +37,8 @@ record ClusterViewMerger(List<ClusterView> all) {
                         seen.url(),
                         LocalClusterView.UP,
                         self.version(),
-                        Objects.requireNonNullElse(self.supportedClusterVersion(), ClusterVersion.ORIGINAL),
-                        Objects.requireNonNullElse(self.persistedClusterVersion(), ClusterVersion.ORIGINAL)))
+                        self.supportedClusterVersion(),
+                        self.persistedClusterVersion()))
                 .orElseGet(() -> new ClusterView.Node(seen.id(), seen.url(), LocalClusterView.DOWN, null));
     }
 

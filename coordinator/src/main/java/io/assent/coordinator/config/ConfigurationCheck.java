@@ -2,7 +2,6 @@ package io.assent.coordinator.config;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import java.math.BigInteger;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +18,6 @@ import org.springframework.core.env.PropertySource;
 final class ConfigurationCheck {
 
     private static final String RETENTION = "assent.log.retention";
-    private static final BigInteger MIN_RETENTION_WITHOUT_UNIT =
-            BigInteger.valueOf(Duration.ofHours(1).toMillis());
 
     private static final Map<String, String> DEFAULT_UNITS = Map.of(
             "java.time.Duration", "milliseconds. Add a unit, such as ms, s, m or h",
@@ -124,9 +121,7 @@ final class ConfigurationCheck {
             return;
         }
         BigInteger number = new BigInteger(value);
-        if (name.equals(RETENTION)
-                && number.compareTo(MIN_RETENTION_WITHOUT_UNIT) < 0
-                && looksLikeSeconds(number.longValue())) {
+        if (name.equals(RETENTION)) {
             throw new StartupRefusedException(
                     "assent.log.retention has no unit, so outcomes and idempotency keys would expire after " + value
                             + " milliseconds.",
@@ -135,10 +130,5 @@ final class ConfigurationCheck {
         if (number.signum() != 0) {
             warnings.accept(name + " has no unit, and is read as " + value + " " + unit);
         }
-    }
-
-    /** Earlier releases accept milliseconds, so a number such as 60000 must keep its meaning. */
-    private static boolean looksLikeSeconds(long number) {
-        return number % 86_400 == 0 || (number % 60 == 0 && number % 500 != 0);
     }
 }

@@ -1,7 +1,6 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.raft.PeerCredentials.PeerTokens;
-import io.assent.protocol.state.ClusterNode;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HexFormat;
@@ -41,7 +40,6 @@ final class IncomingRaftCalls implements ServerInterceptor {
     private final Map<Integer, GroupLog> groups;
     private final PeerCredentials credentials;
     private final LeaderCrashDetector crashDetector;
-    private final EarlierReleaseProbe earlierReleases;
     private final Counter rejections;
     private volatile long nextLogAt = System.nanoTime();
 
@@ -55,7 +53,6 @@ final class IncomingRaftCalls implements ServerInterceptor {
         this.groups = groups;
         this.credentials = credentials;
         this.crashDetector = crashDetector;
-        this.earlierReleases = new EarlierReleaseProbe(node::topology, credentials);
         this.rejections = Counter.builder("assent.raft.rejections")
                 .description("Raft requests that were rejected because of their secret, cluster or addressee")
                 .register(meters);
@@ -144,16 +141,14 @@ final class IncomingRaftCalls implements ServerInterceptor {
         }
 
         private @Nullable String findObjection(RaftMessage message, long own) {
-            authenticated = authenticated
-                    || (senderTokens == null
-                            ? earlierReleases.includes(ClusterNode.nodeOf(message.sender()))
-                            : credentials.accepts(senderTokens));
-            if (!authenticated) {
-                return senderTokens == null
-                        ? "it has no credentials, and no node of that name runs an earlier release in this cluster"
-                        : "its sender does not hold this cluster's secret";
+            if (senderTokens == null) {
+                return "it has no credentials";
             }
-            if (own == 0 && senderTokens != null && credentials.lacksSecretOf(senderTokens)) {
+            authenticated = authenticated || credentials.accepts(senderTokens);
+            if (!authenticated) {
+                return "its sender does not hold this cluster's secret";
+            }
+            if (own == 0 && credentials.lacksSecretOf(senderTokens)) {
                 return "its sender has a secret, and this node has neither a secret nor data";
             }
             // A replica that has not yet applied its group's first entry knows no incarnation, and must still take

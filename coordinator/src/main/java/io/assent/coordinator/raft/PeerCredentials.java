@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PeerCredentials(@Nullable Tls tls, Supplier<List<BearerToken>> secrets) {
 
-    /** Carries the sender's tokens. Earlier releases do not send it. */
+    /** Carries the sender's tokens. */
     static final Metadata.Key<String> HEADER = Metadata.Key.of("assent-peer", Metadata.ASCII_STRING_MARSHALLER);
 
     /**

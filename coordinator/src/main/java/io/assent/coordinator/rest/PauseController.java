@@ -88,31 +88,19 @@ final class PauseController {
     }
 
     private Ticket begin(Part part, IncomingRequest incoming) {
-        return ticketOf(
-                leaders.begin(part, toRequest(ApiPaths.CLUSTER_PAUSE, part, incoming)),
-                () -> GroupPauseController.refused(
-                        part.group(), "its leader runs a release without commit pauses. Upgrade all coordinators"));
+        return ticketOf(leaders.begin(part, toRequest(ApiPaths.CLUSTER_PAUSE, part, incoming)));
     }
 
     private Ticket end(Part part, IncomingRequest incoming) {
-        return ticketOf(
-                leaders.end(part, toRequest(ApiPaths.CLUSTER_RESUME, part, incoming)),
-                () -> GroupPauseController.broken("The leader of group " + part.group() + " has changed"));
+        return ticketOf(leaders.end(part, toRequest(ApiPaths.CLUSTER_RESUME, part, incoming)));
     }
 
     private static IncomingRequest toRequest(String path, Part part, IncomingRequest incoming) {
         return incoming.part(path, null, () -> RestJson.STRICT.writeValueAsBytes(part));
     }
 
-    /**
-     * Returns the ticket in the response of a local or remote leader, or throws the problem in it.
-     *
-     * @param ofOlderRelease supplies the exception for a leader that lacks the route
-     */
-    private static Ticket ticketOf(ResponseEntity<?> response, Supplier<RejectedRequestException> ofOlderRelease) {
-        if (response.getStatusCode().isSameCodeAs(HttpStatus.NOT_FOUND)) {
-            throw ofOlderRelease.get();
-        }
+    /** Returns the ticket in the response of a local or remote leader, or throws the problem in it. */
+    private static Ticket ticketOf(ResponseEntity<?> response) {
         // Avoid the strict request mapper, because a node of a later version may return additional fields.
         JsonNode body = response.getBody() instanceof byte[] forwarded
                 ? JsonMapper.shared().readTree(forwarded)

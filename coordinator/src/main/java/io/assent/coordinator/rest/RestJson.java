@@ -1,7 +1,6 @@
 package io.assent.coordinator.rest;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
@@ -21,6 +20,7 @@ import org.springframework.boot.http.converter.autoconfigure.ServerHttpMessageCo
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.converter.json.JacksonJsonHttpMessageConverter;
+import org.springframework.http.converter.yaml.JacksonYamlHttpMessageConverter;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
@@ -96,8 +96,6 @@ class RestJson {
                                 .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
                 .addMixIn(BeginRequest.class, ScalarLabels.class)
-                // A follower forwards a batch's items, and a leader of release 0.0.9 rejects the later fields.
-                .addMixIn(AbortRequest.class, AbsentWhenNull.class)
                 .addMixIn(ProblemView.class, AbsentWhenNull.class)
                 .addMixIn(ReasonView.class, AbsentWhenNull.class)
                 .addMixIn(HeuristicView.class, AbsentWhenNull.class)
@@ -109,8 +107,11 @@ class RestJson {
                 .build();
     }
 
+    /** Spring MVC would also accept and produce YAML, without the strict rules, because springdoc depends on it. */
     @Bean
     ServerHttpMessageConvertersCustomizer strictRestJson() {
-        return builder -> builder.withJsonConverter(new JacksonJsonHttpMessageConverter(STRICT));
+        return builder -> builder.withJsonConverter(new JacksonJsonHttpMessageConverter(STRICT))
+                .configureMessageConvertersList(
+                        converters -> converters.removeIf(JacksonYamlHttpMessageConverter.class::isInstance));
     }
 }

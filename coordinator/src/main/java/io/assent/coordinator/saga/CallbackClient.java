@@ -104,7 +104,7 @@ final class CallbackClient implements AutoCloseable {
                     if (result == CallbackResult.FINISHED
                             && link != Relation.STATUS
                             && participant.links().isOfSdk()
-                            && !isConfirmedByEndpoint(response, link)) {
+                            && !isConfirmedByEndpoint(response)) {
                         return unknown(
                                 true,
                                 link,
@@ -120,27 +120,9 @@ final class CallbackClient implements AutoCloseable {
         return reply;
     }
 
-    /**
-     * Returns whether a success comes from the endpoint of the SDK or a client, and not from a filter in front of it.
-     *
-     * <p>An endpoint up to release 0.0.7 sends no header. It shows that requests reach it by rejecting one that names no
-     * saga, and the {@link ResponseEnvelope} of that rejection shows which body the application adds.
-     */
-    private boolean isConfirmedByEndpoint(HttpResponse<String> response, Relation link) {
-        if (response.headers().allValues(LraHeaders.CALLBACK).contains("done")) {
-            return true;
-        }
-        String body = bodyOf(response);
-        HttpRequest withoutSaga = HttpRequest.newBuilder(
-                        response.request(), (name, value) -> !name.equalsIgnoreCase(LraHeaders.CONTEXT))
-                .build();
-        Reply comparison = exchange(withoutSaga, link, rejection -> {
-            boolean earlierEndpoint = rejection.statusCode() == 400
-                    && rejection.headers().firstValue(LraHeaders.CALLBACK).isEmpty()
-                    && (body.isEmpty() || ResponseEnvelope.isEmpty(body, bodyOf(rejection)));
-            return new Reply(earlierEndpoint ? CallbackResult.FINISHED : CallbackResult.UNKNOWN, true, null, null);
-        });
-        return response.statusCode() != 410 && comparison.result() == CallbackResult.FINISHED;
+    /** Returns whether a success comes from the endpoint of the SDK or a client, and not from a filter in front of it. */
+    private static boolean isConfirmedByEndpoint(HttpResponse<String> response) {
+        return response.headers().allValues(LraHeaders.CALLBACK).contains("done");
     }
 
     /** A participant that does not know the saga has finished only if it is known to have accepted the request. */

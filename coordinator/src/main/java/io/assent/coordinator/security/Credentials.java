@@ -65,12 +65,11 @@ public final class Credentials {
                 .toList();
         if (!signed.isEmpty()) {
             headers.put(Headers.ENDPOINT_SIGNATURE, signatures(signed, endpoint));
-            headers.put(Headers.COORDINATOR_SIGNATURE, signatures(signed, null));
         }
         return headers;
     }
 
-    private String signatures(List<String> participants, @Nullable String endpoint) {
+    private String signatures(List<String> participants, String endpoint) {
         return participants.stream()
                 .map(participant ->
                         signingKey.signatureFor(participant, endpoint).toString())

@@ -11,7 +11,6 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /** The key pair with which this node signs requests. It is generated at startup and never stored. Thread-safe. */
 public final class SigningKey {
@@ -29,7 +28,7 @@ public final class SigningKey {
     private final InstantSource clock;
     private final Map<Addressee, CoordinatorSignature> cache = new ConcurrentHashMap<>();
 
-    private record Addressee(String participant, @Nullable String endpoint) {}
+    private record Addressee(String participant, String endpoint) {}
 
     SigningKey(InstantSource clock) {
         this.clock = clock;
@@ -57,10 +56,8 @@ public final class SigningKey {
     /**
      * Returns a signature with at least half of its lifetime left. Signing costs as much as a request, so signatures
      * are cached.
-     *
-     * @param endpoint the URL to bind the signature to, or {@code null} for the unbound form
      */
-    CoordinatorSignature signatureFor(String participant, @Nullable String endpoint) {
+    CoordinatorSignature signatureFor(String participant, String endpoint) {
         Addressee addressee = new Addressee(participant, endpoint);
         long now = clock.instant().getEpochSecond();
         CoordinatorSignature cached = cache.get(addressee);

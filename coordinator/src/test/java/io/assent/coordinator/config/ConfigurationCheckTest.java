@@ -97,17 +97,16 @@ class ConfigurationCheckTest {
     }
 
     @Test
-    void refusesAShortRetentionWithoutAUnit() {
+    void refusesARetentionWithoutAUnit() {
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> warnings("assent.log.retention=3600"))
                 .withMessageContaining("3600 milliseconds");
         assertThat(warnings("assent.log.retention=3600ms")).isEmpty();
-        assertThat(warnings("assent.log.retention=60000")).hasSize(1);
     }
 
     @Test
     void warnsAboutOtherValuesWithoutAUnitUnlessTheyAreZero() {
-        assertThat(warnings("ASSENT_LOG_RETENTION=3600000", "assent.raft.space.low=5", "assent.raft.space.ballast=0"))
+        assertThat(warnings("ASSENT_CLUSTER_HOLD=3600000", "assent.raft.space.low=5", "assent.raft.space.ballast=0"))
                 .satisfiesExactly(
                         first -> assertThat(first).contains("3600000 milliseconds"),
                         second -> assertThat(second).contains("5 bytes"));

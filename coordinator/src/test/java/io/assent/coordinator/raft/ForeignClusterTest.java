@@ -92,7 +92,7 @@ class ForeignClusterTest {
     }
 
     @Test
-    void requestWithoutCredentialsIsRejectedIfTheNamedNodeRunsThisRelease() {
+    void requestWithoutCredentialsIsRejected() {
         try (LogCluster cluster = cluster("own")) {
             cluster.start(1);
             cluster.start(2);

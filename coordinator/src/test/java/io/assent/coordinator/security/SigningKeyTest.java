@@ -42,24 +42,17 @@ class SigningKeyTest {
         Map<String, String> headers = credentials.forParticipants(ENDPOINT, List.of("bank-a", "bank-b", "bank-a"));
 
         String[] signatures =
-                String.valueOf(headers.get("Assent-Coordinator-Signature")).split(" ");
+                String.valueOf(headers.get("Assent-Endpoint-Signature")).split(" ");
         PublicKey published = KeyFactory.getInstance("Ed25519")
                 .generatePublic(new X509EncodedKeySpec(
                         Base64.getDecoder().decode(credentials.signingKey().publicKey())));
-        assertThat(headers).hasSize(2);
+        assertThat(headers).hasSize(1);
         assertThat(signatures).hasSize(2);
         CoordinatorSignature first = CoordinatorSignature.parse(signatures[0]).orElseThrow();
         assertThat(first.keyId()).isEqualTo(credentials.signingKey().id());
-        assertThat(first.isValid(published, "bank-a")).isTrue();
-        assertThat(first.isValid(published, "bank-b")).isFalse();
-
-        CoordinatorSignature bound = CoordinatorSignature.parse(
-                        String.valueOf(headers.get("Assent-Endpoint-Signature")).split(" ", -1)[0])
-                .orElseThrow();
-        assertThat(bound.isValid(published, "bank-a", ENDPOINT)).isTrue();
-        assertThat(bound.isValid(published, "bank-b", ENDPOINT)).isFalse();
-        assertThat(bound.isValid(published, "bank-a", "https://shop/assent/v1/branches"))
+        assertThat(first.isValid(published, "bank-a", ENDPOINT)).isTrue();
+        assertThat(first.isValid(published, "bank-b", ENDPOINT)).isFalse();
+        assertThat(first.isValid(published, "bank-a", "https://shop/assent/v1/branches"))
                 .isFalse();
-        assertThat(bound.isValid(published, "bank-a")).isFalse();
     }
 }

@@ -49,13 +49,13 @@ public record Member(
         return new Member(participant, endpoint, null, DEFAULT_PROTOCOLS, false, null, null, null);
     }
 
-    /** Internal: returns this branch as an {@linkplain #onlyExpected expected} one. */
+    /** Returns this branch as an {@linkplain #onlyExpected expected} one. */
     public Member asExpected() {
         return new Member(participant, "", null, protocols, false, token, 0, null);
     }
 
     /**
-     * Internal: returns whether the branch has been enlisted only by a caller that may not name its endpoint (L9). The
+     * Returns whether the branch has been enlisted only by a caller that may not name its endpoint (L9). The
      * commit request must list it, and no message is sent to it until then.
      */
     public boolean onlyExpected() {
@@ -77,7 +77,7 @@ public record Member(
         return new Member(participant, endpoint, fallbackEndpoint, protocols, onePhase, token, calls, newVote);
     }
 
-    /** Internal: returns a copy with the given fallback endpoint. */
+    /** Returns a copy with the given fallback endpoint. */
     public Member withFallback(@Nullable String url) {
         return new Member(participant, endpoint, url, protocols, onePhase, token, calls, vote);
     }
@@ -85,14 +85,6 @@ public record Member(
     /** Returns a copy with the given token and call count. */
     public Member withWork(@Nullable String newToken, @Nullable Integer newCalls) {
         return new Member(participant, endpoint, fallbackEndpoint, protocols, onePhase, newToken, newCalls, vote);
-    }
-
-    /**
-     * Returns a copy without the optimisations of two-phase commit: one-phase commit and an early vote other than NO.
-     */
-    public Member withoutShortcuts() {
-        Vote noVote = vote == Vote.NO ? Vote.NO : null;
-        return new Member(participant, endpoint, fallbackEndpoint, protocols, false, token, calls, noVote);
     }
 
     /** Returns whether the two lists contain the same participants, in any order. */

@@ -4,7 +4,6 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
@@ -24,6 +23,7 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.lang.reflect.Method;
+import java.util.List;
 
 /** Defines the coding conventions that each module's ArchitectureTest checks. */
 public final class HouseRules {
@@ -119,8 +119,8 @@ public final class HouseRules {
                 .because(because);
     }
 
-    /** Main code uses the SDK as an application does, without its implementation packages. */
-    public static ArchRule usesNoInternals(String because) {
+    /** Main code uses the SDK as an application does, without its implementation packages, except for the named types. */
+    public static ArchRule usesNoInternals(String because, String... except) {
         return noClasses()
                 .that(are(MAIN_CODE))
                 .should()
@@ -136,8 +136,8 @@ public final class HouseRules {
                                 "io.assent.protocol.twophase..",
                                 "io.assent.protocol.threephase..",
                                 "io.assent.protocol.paxoscommit..")
-                        // A program without Spring Boot's auto-configuration has to create these two itself.
-                        .and(not(simpleName("RestCoordinatorClient").or(simpleName("PropagationInterceptor")))))
+                        .and(DescribedPredicate.describe(
+                                "are not exempt", type -> !List.of(except).contains(type.getSimpleName()))))
                 .allowEmptyShould(true)
                 .because(because);
     }

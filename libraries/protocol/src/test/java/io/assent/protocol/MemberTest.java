@@ -18,14 +18,6 @@ class MemberTest {
     }
 
     @Test
-    void withoutShortcutsClearsTheOnePhaseFlagAndAYesVoteButKeepsANoVote() {
-        Member early = new Member("bank-a", BANK.endpoint(), null, BANK.protocols(), true, "t", 2, Vote.YES);
-
-        assertThat(early.withoutShortcuts()).isEqualTo(BANK.withWork("t", 2));
-        assertThat(early.withVote(Vote.NO).withoutShortcuts().vote()).isEqualTo(Vote.NO);
-    }
-
-    @Test
     void sameParticipantsIgnoresOrder() {
         assertThat(Member.sameParticipants(List.of(BANK, SHOP), List.of(SHOP, BANK)))
                 .isTrue();

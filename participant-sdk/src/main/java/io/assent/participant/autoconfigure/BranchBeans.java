@@ -1,12 +1,12 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.Ledger;
 import io.assent.participant.internal.action.UnhandledActions;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.http.coordinator.TextRequests;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRecovery;

@@ -1,9 +1,9 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.BranchResource;
-import io.assent.participant.Ledger;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.participant.internal.saga.SagaMethods;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.BranchRecovery;

@@ -1,10 +1,10 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CommitPause;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
+import io.assent.participant.internal.initiator.DistributedTransactions;
 import io.assent.participant.internal.transaction.DisabledFilter;
 import io.assent.participant.internal.xa.spring.BranchInterceptor;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
 import io.assent.participant.internal.initiator.DistributedTransactionInterceptor;
+import io.assent.participant.internal.initiator.DistributedTransactions;
 import io.assent.participant.internal.xa.spring.BranchInterceptor;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;
@@ -46,7 +46,7 @@ final class DistributedAdviceConfiguration {
     @Bean
     @ConditionalOnMissingBean
     DistributedTransactionTemplate assentDistributedTransactionTemplate(DistributedTransactions transactions) {
-        return new DistributedTransactionTemplate(transactions);
+        return transactions.template();
     }
 
     @InfrastructureBean

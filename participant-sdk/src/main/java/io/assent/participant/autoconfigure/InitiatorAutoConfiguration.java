@@ -2,11 +2,10 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CommitPause;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.LocalBranches;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.transaction.LegacyCallers;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.transaction.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -115,13 +114,11 @@ public final class InitiatorAutoConfiguration {
                 CoordinatorClient coordinators,
                 ObjectProvider<LocalBranches> local,
                 InitiatorProperties properties,
-                ObjectProvider<ParticipantProperties> participant,
-                ObjectProvider<LegacyCallers> legacyCallers) {
+                ObjectProvider<ParticipantProperties> participant) {
             TransactionFilter filter = new TransactionFilter(
                     coordinators,
                     properties.initiator().timeout(),
                     SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
-            legacyCallers.ifAvailable(filter::setLegacyCallers);
             participant.ifAvailable(settings -> filter.setFallbackUrl(settings.fallbackUrl()));
             FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
             registration.setOrder(FilterOrder.TRANSACTION);

@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.initiator.TransactionSettings;
 import io.assent.participant.internal.http.BaseUrls;
+import io.assent.participant.internal.initiator.TransactionSettings;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

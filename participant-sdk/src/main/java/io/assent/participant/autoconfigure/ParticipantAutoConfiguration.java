@@ -2,10 +2,10 @@ package io.assent.participant.autoconfigure;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.http.TomcatThreads;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import io.assent.participant.internal.xa.http.AcceptorClient;

@@ -5,7 +5,6 @@ import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.transaction.BranchRejectionAdvice;
-import io.assent.participant.internal.transaction.LegacyCallers;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
 import io.assent.participant.internal.xa.spring.XaParticipant;
@@ -52,12 +51,6 @@ import org.springframework.web.servlet.DispatcherServlet;
 @Import(ParticipantWebAutoConfiguration.Endpoints.class)
 public final class ParticipantWebAutoConfiguration {
 
-    /** Keeps this service compatible with callers that run release 0.0.6 of the SDK. */
-    @Bean
-    LegacyCallers assentReleasedCallers(ParticipantProperties properties, EndpointUrl url) {
-        return new LegacyCallers(properties.id(), url::ifKnown);
-    }
-
     /** Registers one participant's endpoint with the servlet container. */
     static final class EndpointServlet extends ServletRegistrationBean<BranchEndpoint> {
 
@@ -92,10 +85,7 @@ public final class ParticipantWebAutoConfiguration {
     }
 
     private static BranchEndpoint endpoint(ParticipantBeans participant, ParticipantMessages messages) {
-        return new BranchEndpoint(
-                // Callers of release 0.0.6 can cause special PREPARE messages, which LegacyCallers answers itself.
-                batch -> LegacyCallers.answer(batch, messages::answer),
-                authentication(participant, participant.endpointSuffix()));
+        return new BranchEndpoint(messages::answer, authentication(participant, participant.endpointSuffix()));
     }
 
     /**

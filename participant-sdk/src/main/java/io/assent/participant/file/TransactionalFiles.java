@@ -63,13 +63,8 @@ public interface TransactionalFiles {
     /**
      * Locks two files, writes the content of the source to the target as {@link #write} does, and deletes the source.
      * The transaction aborts if the source does not exist.
-     *
-     * <p>The SDK's bean implements this method. The default implementation throws an
-     * {@link UnsupportedOperationException}, and exists so that older implementations of this interface still compile.
      */
-    default void move(String source, String target) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement move.");
-    }
+    void move(String source, String target);
 
     /**
      * Returns the location of a path, for reading committed content or for creating directories. This method does not

@@ -2,7 +2,6 @@ package io.assent.participant.initiator;
 
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.Protocol;
-import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -16,12 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The SDK provides a bean of this type for TWO_PHASE transactions with the default timeout. This class is immutable.
  * The {@code with} methods return a new template.
  */
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
-public final class DistributedTransactionTemplate {
-
-    private final DistributedTransactions transactions;
-    private final TransactionSettings settings;
-    private final @Nullable IdempotencyKey key;
+public abstract class DistributedTransactionTemplate {
 
     /** A callback that runs in a distributed transaction. */
     @FunctionalInterface
@@ -31,45 +25,17 @@ public final class DistributedTransactionTemplate {
         T doInTransaction(TransactionContext context);
     }
 
-    /**
-     * Internal: creates the template that the SDK provides as a bean.
-     *
-     * @hidden
-     */
-    public DistributedTransactionTemplate(DistributedTransactions transactions) {
-        this(
-                transactions,
-                new TransactionSettings(
-                        "DistributedTransactionTemplate",
-                        Protocol.TWO_PHASE,
-                        transactions.defaultTimeout(),
-                        Propagation.REQUIRED,
-                        false,
-                        failure -> true),
-                null);
-    }
-
-    private DistributedTransactionTemplate(
-            DistributedTransactions transactions, TransactionSettings settings, @Nullable IdempotencyKey key) {
-        this.key = key;
-        this.transactions = transactions;
-        this.settings = settings;
-    }
+    /** Creates a template. Only the SDK extends this class. */
+    protected DistributedTransactionTemplate() {}
 
     /** Returns a template that uses the given commit protocol. */
-    public DistributedTransactionTemplate withProtocol(Protocol protocol) {
-        return with(settings.name(), protocol, settings.timeout(), settings.propagation(), settings.repeatableCalls());
-    }
+    public abstract DistributedTransactionTemplate withProtocol(Protocol protocol);
 
     /** Returns a template that uses the given timeout, which must be from 100 ms to 24 h. */
-    public DistributedTransactionTemplate withTimeout(Duration timeout) {
-        return with(settings.name(), settings.protocol(), timeout, settings.propagation(), settings.repeatableCalls());
-    }
+    public abstract DistributedTransactionTemplate withTimeout(Duration timeout);
 
     /** Returns a template that gives its transactions this human-readable name. */
-    public DistributedTransactionTemplate withName(String name) {
-        return with(name, settings.protocol(), settings.timeout(), settings.propagation(), settings.repeatableCalls());
-    }
+    public abstract DistributedTransactionTemplate withName(String name);
 
     /**
      * Returns a template that gives its transactions this {@linkplain DistributedTransactional#labels label}. Labels
@@ -79,22 +45,16 @@ public final class DistributedTransactionTemplate {
      * @throws IllegalArgumentException if the name is invalid, or there are more than 15 labels
      * @since 0.1.0
      */
-    public DistributedTransactionTemplate withLabel(String name, @Nullable String value) {
-        return new DistributedTransactionTemplate(transactions, settings.withLabel(name, value), key);
-    }
+    public abstract DistributedTransactionTemplate withLabel(String name, @Nullable String value);
 
     /** Returns a template that uses the given propagation behavior. */
-    public DistributedTransactionTemplate withPropagation(Propagation propagation) {
-        return with(settings.name(), settings.protocol(), settings.timeout(), propagation, settings.repeatableCalls());
-    }
+    public abstract DistributedTransactionTemplate withPropagation(Propagation propagation);
 
     /**
      * Returns a template for work whose calls to other services can safely be retried or left without a response. By
      * default, a call that may write and receives no response marks the transaction rollback-only.
      */
-    public DistributedTransactionTemplate withRepeatableCalls() {
-        return with(settings.name(), settings.protocol(), settings.timeout(), settings.propagation(), true);
-    }
+    public abstract DistributedTransactionTemplate withRepeatableCalls();
 
     /**
      * Returns a template whose work commits at most once for this key. After a commit, {@link #execute} throws
@@ -114,25 +74,8 @@ public final class DistributedTransactionTemplate {
      * @param fingerprint a description of the request that is the same for every retry, or null. A retry with another
      *     fingerprint is rejected with the problem {@code idempotency-conflict}
      */
-    public DistributedTransactionTemplate withIdempotencyKey(@Nullable String key, @Nullable String fingerprint) {
-        return new DistributedTransactionTemplate(
-                transactions, settings, key == null ? null : new IdempotencyKey(key, fingerprint));
-    }
-
-    private DistributedTransactionTemplate with(
-            String name, Protocol protocol, Duration timeout, Propagation propagation, boolean repeatableCalls) {
-        return new DistributedTransactionTemplate(
-                transactions,
-                new TransactionSettings(
-                        name,
-                        protocol,
-                        timeout,
-                        propagation,
-                        repeatableCalls,
-                        settings.rollbackOn(),
-                        settings.labels()),
-                key);
-    }
+    public abstract DistributedTransactionTemplate withIdempotencyKey(
+            @Nullable String key, @Nullable String fingerprint);
 
     /**
      * Executes the callback in a transaction and returns its result.
@@ -142,31 +85,11 @@ public final class DistributedTransactionTemplate {
      * @throws io.assent.participant.OutcomeUnknownException if no coordinator reported the outcome in time
      * @throws io.assent.participant.CoordinatorUnavailableException if the transaction could not be begun
      */
-    public <T extends @Nullable Object> T execute(Callback<T> callback) {
-        try {
-            return transactions.run(settings, key, callback::doInTransaction);
-        } catch (RuntimeException | Error e) {
-            throw e;
-        } catch (Throwable e) {
-            // Reached only if the callback throws an undeclared checked exception.
-            throw new UndeclaredThrowableException(e);
-        }
-    }
+    public abstract <T extends @Nullable Object> T execute(Callback<T> callback);
 
     /**
      * Executes a callback that has no result, like {@link #execute}. Returns normally if a transaction with the same
      * idempotency key has already committed.
      */
-    public void executeWithoutResult(Consumer<TransactionContext> callback) {
-        try {
-            transactions.runWithoutResult(settings, key, context -> {
-                callback.accept(context);
-                return true;
-            });
-        } catch (RuntimeException | Error e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new UndeclaredThrowableException(e);
-        }
-    }
+    public abstract void executeWithoutResult(Consumer<TransactionContext> callback);
 }

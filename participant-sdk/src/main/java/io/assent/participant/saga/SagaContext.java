@@ -1,8 +1,9 @@
 package io.assent.participant.saga;
 
+import io.assent.participant.internal.context.Attachable;
+import io.assent.participant.internal.context.ThreadBinding;
 import io.assent.protocol.wire.LraPaths;
 import java.net.URL;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * thread, use {@link #bind} or Micrometer's context propagation. A context is immutable, apart from state that only the
  * SDK uses.
  */
-public final class SagaContext {
+public final class SagaContext extends Attachable {
 
     /** The HTTP header that carries the URL of a saga. */
     public static final String HEADER = "Long-Running-Action";
@@ -30,12 +31,6 @@ public final class SagaContext {
 
     private final String url;
     private final String id;
-
-    /**
-     * The SDK's record of the work done in this context, which it reaches through {@link SagaBinding#stateOf}. The type
-     * is {@code Object}, because the API must not depend on the SDK's internal classes.
-     */
-    final AtomicReference<@Nullable Object> state = new AtomicReference<>();
 
     /** A binding that must be closed on the thread that created it. */
     @FunctionalInterface
@@ -66,12 +61,12 @@ public final class SagaContext {
 
     /** Returns the context of the current thread, or null if the thread is not in a saga. */
     public static @Nullable SagaContext current() {
-        return SagaBinding.current();
+        return ThreadBinding.SAGA.get() instanceof SagaContext saga ? saga : null;
     }
 
     /** Binds this context to the current thread. Closing the returned scope restores the previous context. */
     public Scope bind() {
-        return SagaBinding.bind(this);
+        return ThreadBinding.SAGA.bind(this)::run;
     }
 
     /**
@@ -79,7 +74,7 @@ public final class SagaContext {
      * saga, and its writes are not part of a step.
      */
     public static Scope suspend() {
-        return SagaBinding.suspend();
+        return ThreadBinding.SAGA.bind(ThreadBinding.SUSPENDED)::run;
     }
 
     /**

@@ -5,9 +5,9 @@ import static com.github.tomakehurst.wiremock.client.WireMock.ok;
 import static com.github.tomakehurst.wiremock.client.WireMock.urlPathMatching;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.server.DatabaseServer;
 import java.io.IOException;

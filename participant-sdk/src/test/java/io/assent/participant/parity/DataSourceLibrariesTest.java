@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Watchdog;
-import io.assent.participant.BranchResource;
 import io.assent.participant.Deadline;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Member;

@@ -11,6 +11,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ClusterView;
@@ -74,6 +75,25 @@ public class InProcessCoordinator implements CoordinatorClient {
     public TransactionId begin(BeginRequest request, Deadline until) {
         return issue();
     }
+
+    @Override
+    public List<URI> nodes() {
+        return coordinators();
+    }
+
+    @Override
+    public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
+        throw new UnsupportedOperationException("This coordinator keeps no idempotency keys");
+    }
+
+    @Override
+    public Outcome abortAsVictim(
+            TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
+        return abort(transaction, message, branches, until);
+    }
+
+    @Override
+    public void reportActions(ActionReport report, Deadline until) {}
 
     @Override
     public BranchView enlist(TransactionId transaction, Member branch, Deadline until) {

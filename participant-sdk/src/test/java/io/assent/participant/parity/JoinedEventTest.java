@@ -3,12 +3,12 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.ContextState;
-import io.assent.participant.LocalBranches;
-import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
+import io.assent.participant.internal.state.ReceivedCall;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.spring.OwnParticipants;
 import io.assent.participant.internal.xa.spring.TransactionalEvents;
@@ -16,8 +16,8 @@ import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.protocol.Protocol;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -51,8 +51,8 @@ class JoinedEventTest {
     private final AnnotationConfigApplicationContext application = new AnnotationConfigApplicationContext();
     private final InProcessCoordinator coordinator =
             new InProcessCoordinator(application.getBeanFactory().getBeanProvider(ParticipantMessages.class));
-    private final DistributedTransactionTemplate template = new DistributedTransactionTemplate(
-            new DistributedTransactions(coordinator, LocalBranches.NONE, Duration.ofMinutes(1), "shop"));
+    private final DistributedTransactionTemplate template =
+            new DistributedTransactions(coordinator, LocalBranches.NONE, Duration.ofMinutes(1), "shop").template();
 
     @BeforeEach
     void start() {
@@ -70,7 +70,12 @@ class JoinedEventTest {
 
     private TransactionContext received() {
         return ContextState.received(new ReceivedCall(
-                template.execute(TransactionContext::id), Protocol.TWO_PHASE, Duration.ofMinutes(1), false, Map.of()));
+                template.execute(TransactionContext::id),
+                Protocol.TWO_PHASE,
+                Duration.ofMinutes(1),
+                false,
+                List.of(),
+                Set.of()));
     }
 
     private static void bound(TransactionContext context, Runnable work) {

@@ -3,11 +3,11 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.AbortReason;

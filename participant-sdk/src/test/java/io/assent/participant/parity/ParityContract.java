@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.Applications;
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.parity.Scenario.Mode;
 import io.assent.participant.server.DatabaseServer;
 import java.sql.Connection;

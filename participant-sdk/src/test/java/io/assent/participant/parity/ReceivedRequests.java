@@ -1,11 +1,10 @@
 package io.assent.participant.parity;
 
-import io.assent.participant.AnswerPath;
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
-import io.assent.participant.LocalBranches;
-import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
+import io.assent.participant.internal.state.ReceivedCall;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
@@ -28,8 +27,8 @@ final class ReceivedRequests {
     /** Commits the transaction unless the work throws an unchecked exception, as {@code @Transactional} would. */
     <T> T serve(Callable<T> work) throws Exception {
         TransactionId id = InProcessCoordinator.issue();
-        TransactionContext context = ContextState.received(new ReceivedCall(
-                id, id.protocol(), Duration.ofMinutes(1), false, List.of(), Set.of(), AnswerPath.PROVEN));
+        TransactionContext context = ContextState.received(
+                new ReceivedCall(id, id.protocol(), Duration.ofMinutes(1), false, List.of(), Set.of()));
         T result;
         try {
             result = inRequest(context, work);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.assent.participant.BranchResource;
 import io.assent.participant.internal.jdbc.pool.BorrowedSession;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaPool;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.xa.resource.XaDatabase;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;

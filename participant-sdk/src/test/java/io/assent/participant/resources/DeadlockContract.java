@@ -3,9 +3,9 @@ package io.assent.participant.resources;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.DistributedDeadlockException;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.file.TransactionalFiles;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.WaitSource;
 import io.assent.participant.parity.InProcessCoordinator;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.file.FileConflictException;
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.action.journal.PendingAction;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Vote;
 import java.io.IOException;

@@ -7,14 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
-import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.journal.PendingAction;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.BranchMember;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
@@ -228,7 +228,7 @@ final class RunningService implements AutoCloseable {
         } catch (IOException | ServletException e) {
             throw new IllegalStateException(e);
         }
-        List<Member> members = BranchField.read(response.getHeaders(Headers.BRANCH)).stream()
+        List<Member> members = BranchField.readAnswer(response.getHeaders(Headers.BRANCH)).members().stream()
                 .map(BranchMember::member)
                 .toList();
         return new Call(transaction, members, bean(CoordinatorClient.class));

@@ -3,10 +3,10 @@ package io.assent.participant.resources;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;

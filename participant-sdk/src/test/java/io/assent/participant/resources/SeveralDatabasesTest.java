@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.Branch;
-import io.assent.participant.BranchField;
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.ContextState;
-import io.assent.participant.LiveMember;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LiveMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.Headers;

@@ -257,7 +257,8 @@ class ApplicationFiltersTest extends HotelFixture {
                 keyId,
                 "n1",
                 CoordinatorSignature.ALGORITHM,
-                Base64.getEncoder().encodeToString(keys.getPublic().getEncoded()));
+                Base64.getEncoder().encodeToString(keys.getPublic().getEncoded()),
+                true);
 
         try (ConfigurableApplicationContext signed = Hotel.builder(coordinator.url(), newDatabase(), newDatabase())
                 .sources(Filters.class)

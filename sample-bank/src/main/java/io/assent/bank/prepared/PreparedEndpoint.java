@@ -1,6 +1,6 @@
 package io.assent.bank.prepared;
 
-import io.assent.participant.BranchResource;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.protocol.TransactionId;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;

@@ -1,8 +1,8 @@
 package io.assent.bank.crash;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.Ledger;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.CrashPoints;

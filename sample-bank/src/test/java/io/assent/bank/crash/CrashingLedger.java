@@ -1,6 +1,6 @@
 package io.assent.bank.crash;
 
-import io.assent.participant.Ledger;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.CrashPoints;
 import io.assent.protocol.TransactionId;
 

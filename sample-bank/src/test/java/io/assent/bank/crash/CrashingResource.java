@@ -1,8 +1,8 @@
 package io.assent.bank.crash;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.Deadline;
-import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.protocol.CrashPoints;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;

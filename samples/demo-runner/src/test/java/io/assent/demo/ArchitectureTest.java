@@ -19,6 +19,10 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule DEMO_USES_NO_INTERNAL_CLASSES =
-            HouseRules.usesNoInternals("the demo observes the system as a user would");
+    static final ArchRule DEMO_USES_NO_INTERNAL_CLASSES = HouseRules.usesNoInternals(
+            "the demo observes the system as a user would",
+            "DistributedTransactions",
+            "LocalBranches",
+            "PropagationInterceptor",
+            "RestCoordinatorClient");
 }

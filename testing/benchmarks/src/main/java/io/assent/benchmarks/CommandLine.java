@@ -57,13 +57,6 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
             "window", "12s",
             "rounds", "8");
 
-    /** The options of removed stages, and what replaces each. */
-    private static final Map<String, String> REMOVED = Map.of(
-            "kills", "failover --rounds",
-            "rates", "peers --callers",
-            "initiators", "peers --callers",
-            "soak", "overload --window");
-
     /**
      * Parses the arguments.
      *
@@ -90,10 +83,6 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
             options.putAll(QUICK);
         }
         for (String name : line.getOptionNames()) {
-            if (REMOVED.containsKey(name)) {
-                throw new IllegalArgumentException(
-                        "The option --" + name + " has been removed. Use " + REMOVED.get(name) + ".");
-            }
             String value = String.join(",", Objects.requireNonNullElse(line.getOptionValues(name), List.of()));
             options.put(name, value.isEmpty() ? "true" : value);
         }

@@ -25,40 +25,12 @@ enum Stage {
     /** The stages that run if the command line names none. */
     static final List<Stage> DEFAULT = List.of(TRANSFERS, PEERS, OVERLOAD, FAILOVER, STARTUP);
 
-    /** The stages of earlier releases, and what replaces each. */
-    private static final Map<String, String> REMOVED = Map.ofEntries(
-            Map.entry("alternatives", "\"transfers\" for Seata, or \"statements\" for the cost of the SDK"),
-            Map.entry("sagas", "\"trips\""),
-            Map.entry("closed", "\"peers\" for throughput, latency and CPU time"),
-            Map.entry("latency", "\"peers --callers=1\""),
-            Map.entry("rates", "\"peers\" for latency against throughput, or \"overload\""),
-            Map.entry("micro", "\"peers\" for the CPU time of a transaction"),
-            Map.entry("engine", "\"peers\" for the CPU time of a transaction"),
-            Map.entry("profile", "\"peers --jvm=-XX:StartFlightRecording=filename=testing/benchmarks/target/%p.jfr\""),
-            Map.entry("soak", "\"overload\" for errors under load, or \"resharding\" for memory"),
-            Map.entry("memory", "\"resharding\""),
-            Map.entry("growth", "\"peers\" for more callers, or \"resharding\" for a full store"),
-            Map.entry("actions", "\"transfers\" for the cost of a transfer without an action"),
-            Map.entry("banks", "\"transfers\""),
-            Map.entry("kill", "\"failover\""),
-            Map.entry("delays", "\"peers\" for two-phase commit"),
-            Map.entry("protocols", "\"peers\" for two-phase commit"),
-            Map.entry("retention", "\"resharding\" for a full store"),
-            Map.entry("stores", "\"resharding\""));
-
     /**
      * Returns the stage with the given name.
      *
      * @throws IllegalArgumentException with a message for the user, if there is none
      */
     static Stage named(String name) {
-        if (name.equals("databases")) {
-            return TRANSFERS;
-        }
-        if (REMOVED.containsKey(name)) {
-            throw new IllegalArgumentException(
-                    "The stage \"" + name + "\" has been removed. Use " + REMOVED.get(name) + ".");
-        }
         return Stream.of(values())
                 .filter(stage -> stage.word().equals(name))
                 .findFirst()

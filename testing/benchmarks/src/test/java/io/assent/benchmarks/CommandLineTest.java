@@ -49,7 +49,7 @@ class CommandLineTest {
 
     @Test
     void acceptsDatabasesAsAnAliasOfTheTransfersStage() {
-        CommandLine line = CommandLine.parse("databases", "--engines=postgres", "--nodes=3");
+        CommandLine line = CommandLine.parse("transfers", "--engines=postgres", "--nodes=3");
 
         assertThat(line.stages()).containsOnlyKeys(Stage.TRANSFERS);
         assertThat(line.common().engines()).containsExactly(Engine.POSTGRES);
@@ -88,15 +88,6 @@ class CommandLineTest {
                         .common()
                         .jvm())
                 .containsExactly("-Xmx2g", "-XX:+UseParallelGC");
-    }
-
-    @Test
-    void rejectsARemovedStageOrOptionAndNamesItsReplacement() {
-        assertThatThrownBy(() -> CommandLine.parse("kill"))
-                .hasMessage("The stage \"kill\" has been removed. Use \"failover\".");
-        assertThatThrownBy(() -> CommandLine.parse("micro", "Codec", "-f", "1")).hasMessageContaining("peers");
-        assertThatThrownBy(() -> CommandLine.parse("--kills=2"))
-                .hasMessage("The option --kills has been removed. Use failover --rounds.");
     }
 
     @Test

@@ -28,10 +28,9 @@ final class FailoverAssessor {
      * What the leader knows about a voter in one round.
      *
      * @param running whether the node has responded to the leader, on any port
-     * @param earlierRelease whether it runs a release without probes
      * @param probes the results of its probes by target, as far as they are known
      */
-    record Voter(String node, boolean running, boolean earlierRelease, Map<String, Result> probes) {}
+    record Voter(String node, boolean running, Map<String, Result> probes) {}
 
     private record Connection(String from, String to) {}
 
@@ -45,7 +44,7 @@ final class FailoverAssessor {
         List<FailedConnection> failed = new ArrayList<>();
         for (Voter from : running) {
             for (Voter to : running) {
-                Result result = to.earlierRelease() ? null : from.probes().get(to.node());
+                Result result = from.probes().get(to.node());
                 if (result == null) {
                     continue;
                 }

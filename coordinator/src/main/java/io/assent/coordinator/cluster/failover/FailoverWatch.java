@@ -117,12 +117,11 @@ public final class FailoverWatch {
     private Voter voter(Log.Replica replica, Map<String, NodeIdentity> identities) {
         String node = replica.node();
         if (node.equals(layout.self().id())) {
-            return new Voter(node, true, false, probes.results());
+            return new Voter(node, true, probes.results());
         }
         NodeIdentity identity = identities.get(node);
         return identity == null
-                ? new Voter(node, replica.role() == Log.Role.FOLLOWER, false, Map.of())
-                : new Voter(
-                        node, true, identity.probes() == null, Objects.requireNonNullElse(identity.probes(), Map.of()));
+                ? new Voter(node, replica.role() == Log.Role.FOLLOWER, Map.of())
+                : new Voter(node, true, Objects.requireNonNullElse(identity.probes(), Map.of()));
     }
 }

@@ -2,10 +2,8 @@ package io.assent.coordinator.cluster.version;
 
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.NodeClient;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.wire.ApiPaths;
 import java.util.concurrent.CompletableFuture;
-import org.springframework.http.HttpStatus;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -26,15 +24,6 @@ final class VersionClient implements VersionGate.Peers {
     public CompletableFuture<NodeVersion> persist(ClusterLayout.Node node, int version) {
         byte[] body = json.writeValueAsBytes(new VersionController.VersionForm(version));
         return client.post(String.valueOf(node.url()), ApiPaths.CLUSTER_VERSION, body)
-                .thenApply(response -> json.readValue(response, NodeVersion.class))
-                .exceptionallyCompose(failure -> lacksRoute(failure)
-                        ? CompletableFuture.completedFuture(
-                                new NodeVersion(node.id(), ClusterVersion.ORIGINAL, ClusterVersion.ORIGINAL, false))
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    /** Returns whether the node runs a release without cluster versions. */
-    private static boolean lacksRoute(Throwable failure) {
-        return failure.getCause() instanceof NodeClient.StatusException e && e.status() == HttpStatus.NOT_FOUND.value();
+                .thenApply(response -> json.readValue(response, NodeVersion.class));
     }
 }

@@ -22,7 +22,6 @@ class FailoverAssessorTest {
 
     private final FailoverAssessor assessor = new FailoverAssessor();
     private final Set<String> stopped = new HashSet<>();
-    private final Set<String> earlier = new HashSet<>();
 
     private Failover round(int size, String failing) {
         List<String> nodes =
@@ -33,12 +32,12 @@ class FailoverAssessorTest {
 
     private Voter voter(String node, List<String> nodes, String failing) {
         Map<String, Result> probes = new HashMap<>();
-        if (!stopped.contains(node) && !earlier.contains(node)) {
+        if (!stopped.contains(node)) {
             nodes.forEach(
                     to -> probes.put(to, failing.contains(node + to) ? new Result("TLS", "expired") : Result.SUCCESS));
             probes.remove(node);
         }
-        return new Voter(node, !stopped.contains(node), earlier.contains(node), probes);
+        return new Voter(node, !stopped.contains(node), probes);
     }
 
     private Failover confirmed(int size, String failing) {
@@ -86,13 +85,5 @@ class FailoverAssessorTest {
 
         stopped.clear();
         assertThat(round(3, "13 23")).isEqualTo(new Failover(Failover.UNKNOWN, List.of()));
-    }
-
-    @Test
-    void aNodeOfAnEarlierReleaseIsUnknownWhetherOrNotItsProbesSucceed() {
-        earlier.add("3");
-
-        assertThat(confirmed(3, "")).isEqualTo(new Failover(Failover.UNKNOWN, List.of()));
-        assertThat(confirmed(3, "13 23")).isEqualTo(new Failover(Failover.UNKNOWN, List.of()));
     }
 }

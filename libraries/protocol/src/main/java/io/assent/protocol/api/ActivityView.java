@@ -22,16 +22,6 @@ public record ActivityView(
         List<MissingNodeView> missing,
         List<CauseCount> abortCauses) {
 
-    /** Creates a view without causes. */
-    public ActivityView(
-            int intervalSeconds,
-            int nodes,
-            List<Interval> intervals,
-            List<AbortCount> abortReasons,
-            List<MissingNodeView> missing) {
-        this(intervalSeconds, nodes, intervals, abortReasons, missing, List.of());
-    }
-
     /**
      * The activity of the cluster in one interval.
      *

@@ -28,32 +28,8 @@ public record BatchAnswer(
     /** The status of an interim line, which precedes the final line of its request. */
     public static final int INTERIM = 102;
 
-    /** Creates a line without a branch. */
-    // Justification for ParameterNumber: this was the canonical constructor in release 0.0.6.
-    public BatchAnswer(
-            int request,
-            int status,
-            @Nullable String retryAfter,
-            @Nullable String leader,
-            @Nullable TransactionView transaction,
-            @Nullable ProblemView problem,
-            @Nullable String horizon) {
-        this(request, status, retryAfter, leader, transaction, problem, horizon, null);
-    }
-
-    /** Creates a final line without a branch. */
-    public BatchAnswer(
-            int request,
-            int status,
-            @Nullable String retryAfter,
-            @Nullable String leader,
-            @Nullable TransactionView transaction,
-            @Nullable ProblemView problem) {
-        this(request, status, retryAfter, leader, transaction, problem, null);
-    }
-
     /** Creates the line that tells the sender of a commit request to commit its local branch. */
     public static BatchAnswer interim(int request, @Nullable String horizon) {
-        return new BatchAnswer(request, INTERIM, null, null, null, null, horizon);
+        return new BatchAnswer(request, INTERIM, null, null, null, null, horizon, null);
     }
 }

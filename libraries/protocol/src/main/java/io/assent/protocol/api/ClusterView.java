@@ -125,7 +125,7 @@ public record ClusterView(
         /** The replicas that respond to the leader are no majority without it. */
         public static final String TOO_FEW_REPLICAS = "TOO_FEW_REPLICAS";
 
-        /** A result is missing or unconfirmed, or a node runs an earlier release. */
+        /** A result is missing or unconfirmed. */
         public static final String UNKNOWN = "UNKNOWN";
     }
 

@@ -9,14 +9,11 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A signature that authenticates a coordinator's requests to one participant.
  *
- * <p>The signed text of the bound form is {@code assent-endpoint <participant> <endpoint> <until>}, so only that
- * endpoint can use it. The unbound form, {@code assent-coordinator <participant> <until>}, is valid at any endpoint of
- * the participant and exists for participants that know no other.
+ * <p>The signed text is {@code assent-endpoint <participant> <endpoint> <until>}, so only that endpoint can use it.
  *
  * @param keyId the ID of the signing key, 16 hexadecimal digits
  * @param until the last second of validity, since the epoch
@@ -30,14 +27,9 @@ public record CoordinatorSignature(String keyId, long until, String value) {
     private static final Pattern HEADER_PATTERN =
             Pattern.compile("([0-9a-f]{16})\\.([0-9]{1,12})\\.([A-Za-z0-9_-]{86})");
 
-    /** Creates an unbound signature. */
-    public static CoordinatorSignature of(PrivateKey key, String keyId, String participant, long until) {
-        return of(key, keyId, participant, null, until);
-    }
-
-    /** Creates a signature that is bound to the endpoint URL, or an unbound one if that is {@code null}. */
+    /** Creates a signature that is bound to the endpoint URL. */
     public static CoordinatorSignature of(
-            PrivateKey key, String keyId, String participant, @Nullable String endpoint, long until) {
+            PrivateKey key, String keyId, String participant, String endpoint, long until) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initSign(key);
@@ -57,13 +49,8 @@ public record CoordinatorSignature(String keyId, long until, String value) {
                 : Optional.empty();
     }
 
-    /** Returns whether this is the key's unbound signature for the participant. Does not check the expiry. */
-    public boolean isValid(PublicKey key, String participant) {
-        return isValid(key, participant, null);
-    }
-
     /** Returns whether this is the key's signature for the participant and endpoint. Does not check the expiry. */
-    public boolean isValid(PublicKey key, String participant, @Nullable String endpoint) {
+    public boolean isValid(PublicKey key, String participant, String endpoint) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initVerify(key);
@@ -74,11 +61,8 @@ public record CoordinatorSignature(String keyId, long until, String value) {
         }
     }
 
-    private static byte[] signedBytes(String participant, @Nullable String endpoint, long until) {
-        String subject = endpoint == null
-                ? "assent-coordinator " + participant
-                : "assent-endpoint " + participant + " " + endpoint;
-        return (subject + " " + until).getBytes(StandardCharsets.UTF_8);
+    private static byte[] signedBytes(String participant, String endpoint, long until) {
+        return ("assent-endpoint " + participant + " " + endpoint + " " + until).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

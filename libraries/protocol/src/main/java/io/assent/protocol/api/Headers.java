@@ -15,10 +15,7 @@ public final class Headers {
      */
     public static final String FORWARDED = "Assent-Forwarded";
 
-    /** On a request to a participant: an unbound {@link CoordinatorSignature} for each addressee, space-separated. */
-    public static final String COORDINATOR_SIGNATURE = "Assent-Coordinator-Signature";
-
-    /** On a request to a participant: a bound {@link CoordinatorSignature} for each addressee, space-separated. */
+    /** On a request to a participant: a {@link CoordinatorSignature} for each addressee, space-separated. */
     public static final String ENDPOINT_SIGNATURE = "Assent-Endpoint-Signature";
 
     /** On an inquiry from one participant to another: the HMAC of the addressed endpoint under their secret. */

@@ -18,19 +18,12 @@ public record KeysView(List<Key> keys, List<MissingNodeView> missing) {
      * @param node the coordinator's node ID
      * @param algorithm Ed25519
      * @param publicKey the X.509 SubjectPublicKeyInfo, in Base64
-     * @param bindsEndpoint true if the coordinator sends signatures that are bound to the endpoint, in which case a
-     *     participant must reject its unbound ones
+     * @param bindsEndpoint always true, because every signature covers the URL of its endpoint
      */
     public record Key(
             String id,
             String node,
             String algorithm,
             String publicKey,
-            @Nullable Boolean bindsEndpoint) {
-
-        /** Creates the key of a coordinator that sends only unbound signatures. */
-        public Key(String id, String node, String algorithm, String publicKey) {
-            this(id, node, algorithm, publicKey, null);
-        }
-    }
+            @Nullable Boolean bindsEndpoint) {}
 }

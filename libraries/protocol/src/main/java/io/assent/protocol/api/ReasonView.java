@@ -15,10 +15,4 @@ public record ReasonView(
         String code,
         @Nullable String branch,
         @Nullable String message,
-        @Nullable String cause) {
-
-    /** Creates a reason without a cause. */
-    public ReasonView(String code, @Nullable String branch, @Nullable String message) {
-        this(code, branch, message, null);
-    }
-}
+        @Nullable String cause) {}

@@ -47,27 +47,7 @@ public record SagaView(
             int stepCount,
             @Nullable String key,
             @Nullable String cancelCause,
-            @Nullable String cancelReason) {
-
-        /** Creates a summary without a key and a reason. */
-        // Justification for ParameterNumber: released programs call this constructor.
-        public Summary(
-                String id,
-                String name,
-                String state,
-                String phase,
-                @Nullable String attention,
-                String createdAt,
-                String since,
-                @Nullable String deadline,
-                @Nullable String decidedAt,
-                @Nullable String endedBy,
-                int stepCount) {
-            this(
-                    id, name, state, phase, attention, createdAt, since, deadline, decidedAt, endedBy, stepCount, null,
-                    null, null);
-        }
-    }
+            @Nullable String cancelReason) {}
 
     /**
      * A nested saga.
@@ -113,37 +93,7 @@ public record SagaView(
             @Nullable String nextAttemptAt,
             List<String> actions,
             @Nullable Intervention settlement,
-            @Nullable String rowId) {
-
-        /** Creates a step without the ID of a row. */
-        // Justification for ParameterNumber: released programs call this constructor.
-        public Step(
-                int number,
-                int nested,
-                String url,
-                String state,
-                String joinedAt,
-                @Nullable String callback,
-                int attempts,
-                @Nullable String lastError,
-                @Nullable String nextAttemptAt,
-                List<String> actions,
-                @Nullable Intervention settlement) {
-            this(
-                    number,
-                    nested,
-                    url,
-                    state,
-                    joinedAt,
-                    callback,
-                    attempts,
-                    lastError,
-                    nextAttemptAt,
-                    actions,
-                    settlement,
-                    null);
-        }
-    }
+            @Nullable String rowId) {}
 
     /** Who intervened, why and when. */
     public record Intervention(String by, String reason, String at) {}

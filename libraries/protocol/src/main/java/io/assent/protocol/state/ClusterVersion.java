@@ -21,6 +21,9 @@ public final class ClusterVersion {
     /** Adds the record of a transaction's enlisted branches, with which a later leader continues it. */
     public static final int ENLISTMENTS = 4;
 
+    /** The lowest version in which a group accepts work. */
+    public static final int MINIMUM = ENLISTMENTS;
+
     /** The highest version that this build supports. */
     public static final int LATEST = ENLISTMENTS;
 

@@ -108,7 +108,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
             return;
         }
         takeOver(enrolled(null));
-        takeOver(new LogRecord.Enlisted(id, List.of(selfEnlisted.withoutShortcuts()), 0, 0));
+        takeOver(new LogRecord.Enlisted(id, List.of(withoutShortcuts(selfEnlisted)), 0, 0));
         takeOver(enrolled(List.of(a, b)));
         takeOver(enrolled(List.of(a, reader)));
         takeOver(enrolled(List.of(reader)));
@@ -482,5 +482,17 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
                 ? Stream.concat(
                         learned, Stream.of(new LogRecord.Forgotten(Horizon.of(id), new BirthMark(0, Horizon.of(id)))))
                 : learned;
+    }
+
+    private static Member withoutShortcuts(Member member) {
+        return new Member(
+                member.participant(),
+                member.endpoint(),
+                member.fallbackEndpoint(),
+                member.protocols(),
+                false,
+                member.token(),
+                member.calls(),
+                member.vote() == Vote.NO ? Vote.NO : null);
     }
 }

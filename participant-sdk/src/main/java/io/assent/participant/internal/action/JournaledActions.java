@@ -1,11 +1,11 @@
 package io.assent.participant.internal.action;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Intent;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.spring.ActionUnits;
 import io.assent.participant.internal.xa.spring.ActionUnits.WritingUnit;
 import io.assent.protocol.TransactionId;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.advice;
 
 import io.assent.participant.initiator.DistributedTransactional;
-import io.assent.participant.initiator.IdempotencyKey;
+import io.assent.participant.internal.initiator.IdempotencyKey;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.stream.IntStream;

@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncomingCall {
 
+    /** The context of a transaction, as this package knows it. */
+    public interface Owner {
+        IncomingCall incoming();
+    }
+
     private final RollbackMark rollback;
     private final OutgoingCalls outgoing;
     private final Supplier<Optional<String>> firstParticipant;

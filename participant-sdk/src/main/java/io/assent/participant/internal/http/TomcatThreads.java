@@ -1,6 +1,6 @@
 package io.assent.participant.internal.http;
 
-import io.assent.participant.LocalBranches;
+import io.assent.participant.internal.state.LocalBranches;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;

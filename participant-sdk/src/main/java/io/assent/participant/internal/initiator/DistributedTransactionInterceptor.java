@@ -1,11 +1,7 @@
 package io.assent.participant.internal.initiator;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
-import io.assent.participant.initiator.DistributedTransactions;
-import io.assent.participant.initiator.IdempotencyKey;
-import io.assent.participant.initiator.TransactionSettings;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
@@ -13,6 +9,7 @@ import io.assent.participant.internal.advice.RollbackOnlyBridge;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.advice.TransactionalInvoker;
+import io.assent.participant.internal.state.ContextState;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;

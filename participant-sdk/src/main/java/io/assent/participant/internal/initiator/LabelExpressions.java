@@ -1,7 +1,6 @@
 package io.assent.participant.internal.initiator;
 
 import io.assent.participant.initiator.DistributedTransactional;
-import io.assent.participant.initiator.TransactionSettings;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import java.lang.reflect.Method;
 import java.util.LinkedHashMap;

@@ -1,4 +1,4 @@
-/** Internal: the advice that runs a {@code @DistributedTransactional} method in a transaction. */
+/** Internal: runs the work of an initiating method or a template in a transaction, and completes it. */
 @NullMarked
 package io.assent.participant.internal.initiator;
 

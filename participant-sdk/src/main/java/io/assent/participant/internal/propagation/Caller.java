@@ -1,7 +1,7 @@
 package io.assent.participant.internal.propagation;
 
-import io.assent.participant.CarriedTransaction;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.CarriedTransaction;
 import io.assent.participant.saga.SagaContext;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package io.assent.participant.internal.propagation;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.SafeMethods;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.wire.HeaderValues;

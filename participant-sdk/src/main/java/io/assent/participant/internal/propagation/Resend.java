@@ -1,10 +1,10 @@
 package io.assent.participant.internal.propagation;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.CredentialDigests;
 import io.assent.participant.internal.propagation.OutgoingCall.ErrorHandling;
 import io.assent.participant.internal.propagation.OutgoingCall.ResponseHandling;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.net.URI;

@@ -1,15 +1,15 @@
 package io.assent.participant.internal.propagation;
 
-import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
-import io.assent.participant.CarriedTransaction;
-import io.assent.participant.ContextState;
 import io.assent.participant.MalformedBranchFieldException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.FailedCall;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.internal.http.SafeMethods;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.CarriedTransaction;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
@@ -165,7 +165,10 @@ final class TransactionCall extends OutgoingCall {
      * optional, or the transaction has declared its calls repeatable.
      */
     private boolean needsResponse() {
-        return mayWrite() && carried == null && !request.optional() && !state.repeatableCalls();
+        return mayWrite()
+                && carried == null
+                && !request.optional()
+                && !state.outgoing().areRepeatable();
     }
 
     @Override
@@ -350,7 +353,7 @@ final class TransactionCall extends OutgoingCall {
         }
         if (reportsWrite(header)) {
             phase = Phase.COUNTED_WRITE;
-            state.wroteRemotely(host);
+            state.outgoing().recordWrite(host);
         } else if (reportsWork(header)) {
             phase = Phase.COUNTED_BRANCHES;
         }

@@ -1,8 +1,8 @@
 package io.assent.participant.internal.propagation;
 
-import io.assent.participant.BranchField;
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;

@@ -3,13 +3,13 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.Interrupts;
+import io.assent.participant.internal.context.ThreadBinding;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.Doubt.Subject;
 import io.assent.participant.internal.saga.KeyedSaga.IfAlreadyClosed;
 import io.assent.participant.internal.saga.LraRequests.CloseResult;
 import io.assent.participant.internal.saga.TrackedCall.Success;
-import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaDefinition;
@@ -118,7 +118,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
             return;
         }
         rejectUnpropagatedRequest(name);
-        if (!SagaBinding.isSuspended()) {
+        if (!ThreadBinding.SAGA.isSuspended()) {
             // BoundaryFilter warns about this independent saga if the request's caller has an unsent transaction.
             WriteWatch.report("starts its own saga");
         }
@@ -134,7 +134,8 @@ public final class LraClient implements Sagas, SagaLifecycle {
      * with the request. The thread's work would then survive the cancellation of that saga.
      */
     static boolean hasCallerWithUnsentSaga() {
-        return !SagaBinding.isSuspended() && SagaCall.UNPROPAGATED.equals(CurrentRequest.header(SagaCall.HEADER));
+        return !ThreadBinding.SAGA.isSuspended()
+                && SagaCall.UNPROPAGATED.equals(CurrentRequest.header(SagaCall.HEADER));
     }
 
     private static void rejectUnpropagatedRequest(String name) {

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.advice.ThrowingCall;
-import io.assent.participant.saga.SagaBinding;
+import io.assent.participant.internal.context.Attachments;
 import io.assent.participant.saga.SagaContext;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,12 +55,12 @@ public final class SagaTask {
         this.name = name;
         this.parent = innermostTaskOf(saga);
         this.lateCalls = lateCalls;
-        SagaBinding.stateOf(context).set(this);
+        Attachments.of(context).set(this);
     }
 
     /** Returns the task that owns the context, or null for a context outside all tasks. */
     private static @Nullable SagaTask innermostTaskOf(SagaContext saga) {
-        return SagaBinding.stateOf(saga).get() instanceof SagaTask task ? task : null;
+        return Attachments.of(saga).get() instanceof SagaTask task ? task : null;
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.saga.SagaBinding;
+import io.assent.participant.internal.context.Attachments;
 import io.assent.participant.saga.SagaContext;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -79,7 +79,7 @@ public final class SagaWork {
      * {@link SagaTask}, returns the work that has begun the task.
      */
     public static SagaWork of(SagaContext saga) {
-        Object state = SagaBinding.stateOf(saga)
+        Object state = Attachments.of(saga)
                 .updateAndGet(known -> known != null ? known : new SagaWork("", "", CallIds.ofInitiator()));
         return state instanceof SagaTask task ? task.work : (SagaWork) Objects.requireNonNull(state);
     }
@@ -96,7 +96,7 @@ public final class SagaWork {
         String token = parts.length == 2 ? parts[1] : "";
         CallIds ids =
                 StepReceipts.isToken(token) ? CallIds.ofRequest(saga.id(), call) : CallIds.ofRequestWithoutToken(call);
-        SagaBinding.stateOf(saga).set(new SagaWork(CallIdAllocator.digest(call), token, ids));
+        Attachments.of(saga).set(new SagaWork(CallIdAllocator.digest(call), token, ids));
     }
 
     /**
@@ -109,7 +109,7 @@ public final class SagaWork {
         CallIds ids =
                 parent == null ? CallIds.ofInitiator() : of(parent).outgoingIds.nest();
         SagaWork work = new SagaWork("", inherited.isEmpty() ? token : inherited, ids);
-        SagaBinding.stateOf(saga).set(work);
+        Attachments.of(saga).set(work);
         return work;
     }
 

@@ -20,10 +20,9 @@ import tools.jackson.databind.JsonNode;
  * stored. Their property names have a suffix, so that a later compensation cannot mistake a hash for the value:
  *
  * <ul>
- *   <li>{@code name##} holds the <i>fingerprint</i>, the list of hashes that this release compares. Records of release
- *       0.0.9 and earlier lack it.
- *   <li>{@code name#} holds a salt that ends with a dot, followed by the <i>digest</i>, the single hash that release
- *       0.0.9 compares. The oldest records have no salt.
+ *   <li>{@code name##} holds the <i>fingerprint</i>, a list of hashes.
+ *   <li>{@code name#} holds a salt that ends with a dot. In a record without a fingerprint, a single hash follows, the
+ *       <i>digest</i>. The oldest records have no salt.
  * </ul>
  *
  * @param index the position among the parameters of the method
@@ -82,7 +81,7 @@ record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean 
             return property("", codec.write(argument));
         }
         ValueHashes hashes = new ValueHashes(codec, UUID.randomUUID() + ".");
-        return property(DIGEST_SUFFIX, '"' + hashes.salt() + hashes.digest(argument) + '"') + ","
+        return property(DIGEST_SUFFIX, '"' + hashes.salt() + '"') + ","
                 + property(FINGERPRINT_SUFFIX, codec.json().writeValueAsString(hashes.fingerprint(argument)));
     }
 

@@ -1,15 +1,15 @@
 package io.assent.participant.internal.transaction;
 
-import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.FailedCall;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.RejectedWork;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpStatus;
 
 /**
  * A response wrapper that reports the branches of a transactional request in the {@code Assent-Branch} header. Each
@@ -51,7 +50,6 @@ final class BranchReportingResponse extends InterceptedResponse {
     private final ContextState state;
     private final LocalBranches local;
     private final Enlistment enlistment;
-    private final @Nullable LegacyCallers legacyCallers;
 
     /**
      * Whether the caller has asked for the list of branches to end with the <i>end marker</i>, the item {@code end}.
@@ -64,12 +62,6 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     /** The {@link #stableValue} when the header was last set, or null if it has not been set. */
     private @Nullable String reportedValue;
-
-    /**
-     * The end marker's parameters for callers of release 0.0.6 (see {@link LegacyCallers}). Empty if the caller needs
-     * none, and null until they have been computed.
-     */
-    private @Nullable String endParameters;
 
     /**
      * Whether the work of a failed optional call (one that the caller can commit without) was undone or kept, or null
@@ -91,15 +83,13 @@ final class BranchReportingResponse extends InterceptedResponse {
             HttpServletResponse response,
             TransactionContext context,
             LocalBranches local,
-            Enlistment enlistment,
-            @Nullable LegacyCallers legacyCallers) {
+            Enlistment enlistment) {
         super(response);
         this.request = request;
         this.context = context;
         this.state = ContextState.of(context);
         this.local = local;
         this.enlistment = enlistment;
-        this.legacyCallers = legacyCallers;
         this.expectsEndMarker = request.getHeader(Headers.PATH) != null;
     }
 
@@ -135,9 +125,6 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     private void reportChanges(int status) throws IOException {
         finishWork(status);
-        if (endParameters == null) {
-            endParameters = legacyCallers == null ? "" : legacyCallers.parametersFor(request);
-        }
         List<BranchMember> members = membersOrAbortIfTooMany();
         if (isCommitted()) {
             abortUnlessStillAccurate(status, members);
@@ -154,7 +141,7 @@ final class BranchReportingResponse extends InterceptedResponse {
     /** Takes the steps that can still change the branches' votes, or mark the transaction rollback-only. */
     private void finishWork(int status) {
         if (status != UNKNOWN_STATUS) {
-            state.rejectCallsInFlight();
+            state.outgoing().abortIfInFlight();
         }
         state.incoming().rejection().ifPresent(message -> RejectedWork.onRaised(request, message));
         if (!isError(status)) {
@@ -248,11 +235,7 @@ final class BranchReportingResponse extends InterceptedResponse {
     private void setBranchHeader(int status, List<BranchMember> members) {
         String value = stableValue(members);
         if (!value.isEmpty()) {
-            // Callers of earlier releases retry after 429 only if the header is exactly the end marker.
-            boolean onlyEndMarker = members.isEmpty() && status == HttpStatus.TOO_MANY_REQUESTS.value();
-            setHeader(
-                    Headers.BRANCH,
-                    onlyEndMarker ? BranchField.ended("") : withRejection(status, withUnchanged(value)));
+            setHeader(Headers.BRANCH, withRejection(status, withUnchanged(value)));
         }
         if (!members.isEmpty()) {
             setHeader(HttpHeaders.CACHE_CONTROL, "no-store");
@@ -327,7 +310,7 @@ final class BranchReportingResponse extends InterceptedResponse {
         }
         // Unlike id(), idIfBegun() also works after the context has ended.
         TransactionId transaction = context.idIfBegun().orElseThrow();
-        return list.isEmpty() ? "" : BranchField.withSubject(list, transaction) + Objects.toString(endParameters, "");
+        return list.isEmpty() ? "" : BranchField.withSubject(list, transaction);
     }
 
     private String serialize(List<BranchMember> members) {

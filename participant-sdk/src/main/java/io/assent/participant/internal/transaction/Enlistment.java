@@ -1,14 +1,14 @@
 package io.assent.participant.internal.transaction;
 
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
-import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.ProblemResponse;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.ReceivedCall;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;

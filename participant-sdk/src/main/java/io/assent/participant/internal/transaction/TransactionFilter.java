@@ -1,20 +1,19 @@
 package io.assent.participant.internal.transaction;
 
-import io.assent.participant.AnswerPath;
-import io.assent.participant.BranchField;
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.MalformedBranchFieldException;
-import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
-import io.assent.participant.initiator.TransactionSettings;
 import io.assent.participant.internal.http.CallablePropagation;
 import io.assent.participant.internal.http.CredentialDigests;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.SafeMethods;
+import io.assent.participant.internal.initiator.TransactionSettings;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
+import io.assent.participant.internal.state.ReceivedCall;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
@@ -58,7 +57,6 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private final Supplier<LocalBranches> local;
     private final ExecutorService enlistmentThreads = Enlistment.newExecutor();
     private @Nullable URI fallback;
-    private @Nullable LegacyCallers legacyCallers;
 
     /**
      * Creates the filter.
@@ -152,11 +150,6 @@ public final class TransactionFilter extends OncePerRequestFilter {
         fallback = url == null ? null : URI.create(url.getScheme() + "://" + url.getRawAuthority());
     }
 
-    /** Sets the support for callers of an earlier release, which only a participant needs. */
-    public void setLegacyCallers(LegacyCallers legacyCallers) {
-        this.legacyCallers = legacyCallers;
-    }
-
     @Override
     public void destroy() {
         enlistmentThreads.shutdown();
@@ -170,7 +163,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
         enlistEarlyIfRequired(context, request, enlistment);
         BranchReportingResponse reporting =
-                new BranchReportingResponse(request, response, context, branches, enlistment, legacyCallers);
+                new BranchReportingResponse(request, response, context, branches, enlistment);
         propagateToCallables(context, request);
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR; // Applies if the application throws.
@@ -271,9 +264,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 timeLeft(request.getHeader(Headers.TIMEOUT)),
                 HeaderValues.PREPARE_NOW.equals(request.getHeader(Headers.PREPARE)),
                 branches.isEmpty() ? List.of() : BranchField.readLive(branches),
-                waiting.isEmpty() ? Set.of() : BranchField.readParticipants(waiting),
-                // The SDK never reads this component. It remains for the API of earlier releases.
-                request.getHeader(Headers.PATH) == null ? AnswerPath.UNTOLD : AnswerPath.UNPROVEN);
+                waiting.isEmpty() ? Set.of() : BranchField.readParticipants(waiting));
     }
 
     private Duration timeLeft(@Nullable String text) {

@@ -39,11 +39,9 @@ final class CanonicalMapper {
     private static final AnnotationIntrospector EXACT_TIMES =
             AnnotationIntrospector.pair(annotationsOf(ExactTimeMapper.INSTANCE), FORMATTED_TIMES);
 
-    /** For {@link ValueHashes#digest}, which release 0.0.9 compares. That release wrote times in their patterns. */
-    static final JsonMapper FOR_DIGEST = create(FORMATTED_TIMES, new OnlyFields());
-
-    /** For {@link ValueHashes#earlierDigest}, which must also reproduce how release 0.0.9 wrote sets. */
-    static final ObjectWriter FOR_EARLIER_DIGEST = CanonicalSetSerializer.withSeparateElements(FOR_DIGEST.writer());
+    /** For {@link ValueHashes#earlierDigest}, which must reproduce how release 0.0.9 wrote times and sets. */
+    static final ObjectWriter FOR_EARLIER_DIGEST = CanonicalSetSerializer.withSeparateElements(
+            create(FORMATTED_TIMES, new OnlyFields()).writer());
 
     /** For the first of the two hashes in a {@link ValueHashes#fingerprint}, which covers the value's JSON. */
     static final JsonMapper FOR_FINGERPRINT = create(EXACT_TIMES, new OnlyFields());

@@ -14,13 +14,7 @@ import tools.jackson.databind.ObjectWriter;
 /**
  * Computes the hashes by which a saga step recognizes a retry with the same argument, without storing that argument.
  *
- * <p>Instances with different releases of the SDK share the step records, so there are three kinds of hash:
- *
- * <ul>
- *   <li>This release stores and compares the {@link #fingerprint}.
- *   <li>It also stores the {@link #digest}, which release 0.0.9 compares.
- *   <li>It compares the {@link #earlierDigest} if the record has no fingerprint, because an earlier release wrote it.
- * </ul>
+ * <p>New records have a {@link #fingerprint}. Those of releases up to 0.0.9 have the {@link #earlierDigest} instead.
  *
  * @param salt the random text that is hashed with the value and stored with the digest. It is empty for a record of a
  *     release up to 0.0.8, which used no salt
@@ -71,15 +65,7 @@ public record ValueHashes(JsonCodec codec, String salt) {
         return !Collections.disjoint(fingerprint, fingerprint(value));
     }
 
-    /** Returns a hash of the value's canonical JSON. All values that cannot be written as JSON have the same hash. */
-    public String digest(@Nullable Object value) {
-        return hash(canonicalText(value, CanonicalMapper.FOR_DIGEST.writer()));
-    }
-
-    /**
-     * Returns the digest as an earlier release computed it. With a salt, that equals {@link #digest} unless the value's
-     * objects have JSON IDs.
-     */
+    /** Returns the single hash of a record without a fingerprint. */
     public String earlierDigest(@Nullable Object value) {
         return hash(
                 salt.isEmpty()

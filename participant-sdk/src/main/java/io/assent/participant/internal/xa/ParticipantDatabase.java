@@ -1,8 +1,5 @@
 package io.assent.participant.internal.xa;
 
-import io.assent.participant.BranchResource;
-import io.assent.participant.Ledger;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.LocalTransactions;
@@ -17,6 +14,9 @@ import io.assent.participant.internal.jdbc.pool.PoolSettings;
 import io.assent.participant.internal.jdbc.pool.XaDataSourceFactory;
 import io.assent.participant.internal.jdbc.pool.XaPool;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.internal.xa.branch.WaitSource;
 import io.assent.participant.internal.xa.connection.PoolLocator;
 import io.assent.participant.internal.xa.connection.UnitSession;

@@ -3,8 +3,8 @@ package io.assent.participant.internal.propagation;
 import static com.github.tomakehurst.wiremock.client.WireMock.noContent;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.BranchMember;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.internal.state.BranchMember;
 import io.assent.protocol.SystemTest;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.Test;

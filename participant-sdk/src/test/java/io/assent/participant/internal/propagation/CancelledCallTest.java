@@ -3,10 +3,10 @@ package io.assent.participant.internal.propagation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.OptionalCall;
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.Protocol;
 import java.net.URI;
 import java.time.Duration;

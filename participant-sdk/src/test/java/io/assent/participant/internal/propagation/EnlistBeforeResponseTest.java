@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.WireMock;
 import com.github.tomakehurst.wiremock.http.Fault;
-import io.assent.participant.BranchField;
-import io.assent.participant.ContextState;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.Vote;
@@ -39,10 +39,8 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     private static final String SUBJECT = ";transaction=\"" + TRANSACTION + "\"";
 
-    private static final String PROOF = "proven;route=\"5f3a\";instance=\"k2x9\";call=730418265";
-
-    private HttpResponse<String> withProof(String route) throws Exception {
-        return inTransaction(route, "Assent-Path", PROOF);
+    private HttpResponse<String> withPath(String route) throws Exception {
+        return inTransaction(route, "Assent-Path", "unproven");
     }
 
     /** Records a unit of work, as the participant does. */
@@ -91,21 +89,8 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
                 .endsWith(SUBJECT);
     }
 
-    @Test
-    void ignoresTheProofOfAReleasedCallerButNamesItselfAsThatCallerExpects_L9() throws Exception {
-        behaviour.work = response -> work(true);
-
-        HttpResponse<String> answer = withProof("/behind");
-
-        assertThat(enlisted()).containsExactly("bank-b", "middle");
-        assertThat(branchHeader(answer))
-                .endsWith(", end" + SUBJECT
-                        + ";by=\"middle\";route=\"%x\";instance=\"0\";at=\"http://127.0.0.1:1/m\""
-                                .formatted("POST /behind".hashCode()));
-    }
-
     @ParameterizedTest
-    @ValueSource(strings = {"proven", "unproven"})
+    @ValueSource(strings = {"other", "unproven"})
     void requestWithAPathHeaderGetsABranchHeaderEvenWithoutBranches(String path) throws Exception {
         behaviour.work = response -> {};
 
@@ -121,14 +106,14 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
             setStatus(response, status);
         };
 
-        HttpResponse<String> answer = withProof("/work");
+        HttpResponse<String> answer = withPath("/work");
 
         assertThat(answer.statusCode()).isEqualTo(status);
         assertThat(enlisted()).containsExactly("middle");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"unproven", "proven", ""})
+    @ValueSource(strings = {"unproven", "other", ""})
     void enlistsAndGivesNoProofWhateverThePathHeaderIs_L9(String path) throws Exception {
         behaviour.work = response -> work(true);
 
@@ -200,15 +185,8 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     void onlyAResponseWithABranchForbidsCaching() throws Exception {
         behaviour.work = response -> response.setHeader("Cache-Control", "public, max-age=60");
 
-        assertThat(withProof("/work").headers().allValues("Cache-Control")).containsExactly("public, max-age=60");
-        assertThat(withProof("/behind").headers().allValues("Cache-Control")).containsExactly("no-store");
-    }
-
-    @Test
-    void status429WithoutABranchHasTheBareEndMarkerThatEarlierReleasesRetry() throws Exception {
-        behaviour.work = response -> setStatus(response, 429);
-
-        assertThat(branchHeader(withProof("/work"))).isEqualTo("end");
+        assertThat(withPath("/work").headers().allValues("Cache-Control")).containsExactly("public, max-age=60");
+        assertThat(withPath("/behind").headers().allValues("Cache-Control")).containsExactly("no-store");
     }
 
     @Test
@@ -222,7 +200,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
             }
         };
 
-        HttpResponse<String> answer = withProof("/work");
+        HttpResponse<String> answer = withPath("/work");
 
         assertThat(answer.statusCode()).isEqualTo(302);
         assertThat(members(answer)).containsExactly(LOCAL_BRANCH);
@@ -243,13 +221,16 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     @Test
     void rolledBackBranchSendsAnAbortThatListsAllKnownBranches() throws Exception {
         behaviour.work = response -> {
-            ContextState.of(current()).answered("http://behind", BranchField.read(List.of(B + ";calls=1")));
+            ContextState.of(current())
+                    .answered(
+                            "http://behind",
+                            BranchField.readAnswer(List.of(B + ";calls=1")).members());
             ContextState.of(current()).reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
             ContextState.of(current()).setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, "middle", "no money"));
             throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
         };
 
-        HttpResponse<String> answer = withProof("/work");
+        HttpResponse<String> answer = withPath("/work");
 
         assertThat(answer.statusCode()).isEqualTo(422);
         assertThat(coordinatorRequests()).containsExactly("abort");
@@ -262,7 +243,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
         DOWNSTREAM.respond(WireMock.aResponse().withStatus(400));
         behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
 
-        assertThat(withProof("/behind").statusCode()).isEqualTo(500);
+        assertThat(withPath("/behind").statusCode()).isEqualTo(500);
 
         assertThat(COORDINATOR.abortBody().path("message").asString())
                 .startsWith("[" + URI.create(DOWNSTREAM.url()).getAuthority() + ": 400] ");
@@ -274,7 +255,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
             throw new WorkOutsideBranchException("\"update café\"\r\nneeds @Branch");
         };
 
-        HttpResponse<String> answer = withProof("/work");
+        HttpResponse<String> answer = withPath("/work");
 
         assertThat(answer.statusCode()).isEqualTo(500);
         assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");

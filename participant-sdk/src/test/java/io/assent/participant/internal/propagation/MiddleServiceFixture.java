@@ -3,15 +3,14 @@ package io.assent.participant.internal.propagation;
 import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.transaction.LegacyCallers;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.Member;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -169,12 +168,6 @@ abstract class MiddleServiceFixture {
         }
 
         @Bean
-        LegacyCallers legacyCallers() {
-            return new LegacyCallers(
-                    "middle", () -> Optional.of(LOCAL_BRANCH.member().endpoint()));
-        }
-
-        @Bean
         RequestCounter requestCounter() {
             return new RequestCounter();
         }
@@ -259,7 +252,8 @@ abstract class MiddleServiceFixture {
     }
 
     static List<BranchMember> members(HttpResponse<?> answer) {
-        return BranchField.read(answer.headers().allValues("Assent-Branch"));
+        return BranchField.readAnswer(answer.headers().allValues("Assent-Branch"))
+                .members();
     }
 
     static TransactionContext current() {

@@ -10,15 +10,15 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.github.tomakehurst.wiremock.client.WireMock;
 import com.github.tomakehurst.wiremock.http.Fault;
-import io.assent.participant.ContextState;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.initiator.OptionalCall;
 import io.assent.participant.internal.http.Gateway;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.transaction.TransactionFilter;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
@@ -46,8 +46,8 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
 
     private final RestCoordinatorClient coordinators = InitiatorFixture.client(List.of(COORDINATOR.url()));
     private final RestClient http = InitiatorFixture.http(coordinators);
-    private final DistributedTransactionTemplate template = new DistributedTransactionTemplate(
-            new DistributedTransactions(coordinators, LocalBranches.NONE, Duration.ofMinutes(1), "shop"));
+    private final DistributedTransactionTemplate template =
+            new DistributedTransactions(coordinators, LocalBranches.NONE, Duration.ofMinutes(1), "shop").template();
     private Gateway gateway;
 
     @BeforeEach
@@ -97,7 +97,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     void transactionAbortsWithAnExplanationIfTheGatewayDropsTheBranchHeader() {
         gateway.dropsAssentHeaders = true;
         COORDINATOR.onCommit(
-                problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("BRANCH_MISMATCH", null, null), null));
+                problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("BRANCH_MISMATCH", null, null, null), null));
         COORDINATOR.onGet(json(200, aborted("middle")));
 
         assertThatThrownBy(this::transfer)
@@ -263,8 +263,8 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     @Test
     void abortAfterALostReadNamesThatCall() {
         DOWNSTREAM.respond(WireMock.aResponse().withFault(Fault.EMPTY_RESPONSE));
-        COORDINATOR.onCommit(
-                problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("BRANCH_MISMATCH", "bank-b", null), null));
+        COORDINATOR.onCommit(problem(
+                ProblemType.TRANSACTION_ABORTED, new ReasonView("BRANCH_MISMATCH", "bank-b", null, null), null));
 
         assertThatThrownBy(() -> template.execute(transaction -> catchThrowable(() ->
                         http.get().uri(DOWNSTREAM.url() + "/prices").retrieve().toBodilessEntity())))

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.github.tomakehurst.wiremock.http.Fault;
-import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
-import io.assent.participant.LiveMember;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LiveMember;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.transaction.TransactionFilter;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.Vote;
@@ -107,7 +107,10 @@ class TransactionFilterTest extends MiddleServiceFixture {
         DOWNSTREAM.respondWithBranches(B + ";token=\"b\";calls=3", B + ";token=\"b\";calls=4;vote=yes");
         behaviour.work = response -> {
             ContextState.of(current())
-                    .answered("http://elsewhere", BranchField.read(List.of(B + ";token=\"b\";calls=2;seen=2")));
+                    .answered(
+                            "http://elsewhere",
+                            BranchField.readAnswer(List.of(B + ";token=\"b\";calls=2;seen=2"))
+                                    .members());
             ContextState.of(current()).reportOwn(LOCAL_BRANCH);
         };
 
@@ -186,7 +189,10 @@ class TransactionFilterTest extends MiddleServiceFixture {
         }
         behaviour.work = response -> {
             ContextState.of(current()).reportOwn(LOCAL_BRANCH);
-            ContextState.of(current()).answered("http://many", BranchField.read(List.of(many.toString())));
+            ContextState.of(current())
+                    .answered(
+                            "http://many",
+                            BranchField.readAnswer(List.of(many.toString())).members());
         };
 
         HttpResponse<String> answer = inTransaction("/work");

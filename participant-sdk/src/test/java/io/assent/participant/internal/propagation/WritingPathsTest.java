@@ -112,7 +112,7 @@ class WritingPathsTest extends InitiatorFixture {
     void abortExceptionReportsBothCountsIfAServiceRanMoreCallsThanResponsesArrived() {
         bankA.respondWithBranches(A + ";token=\"t\";calls=2, end");
         coordinator.onCommit(StubCoordinator.problem(
-                ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-a", "other work"), null));
+                ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-a", "other work", null), null));
 
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)

@@ -49,7 +49,7 @@ class CanonicalMapperTest {
 
     private static String hash(Object value) {
         return new ValueHashes(new JsonCodec(JSON, JSON.constructType(value.getClass()), "The argument"), "salt")
-                .digest(value);
+                .earlierDigest(value);
     }
 
     @Test
@@ -98,7 +98,7 @@ class CanonicalMapperTest {
     void subtypeAndItsPropertiesMatter() {
         JsonCodec codec = new JsonCodec(JSON, JSON.constructType(Payment.class), "The argument");
 
-        assertThat(Stream.of(new Card(1), new Card(2), new Cash(1)).map(new ValueHashes(codec, "salt")::digest))
+        assertThat(Stream.of(new Card(1), new Card(2), new Cash(1)).map(new ValueHashes(codec, "salt")::earlierDigest))
                 .doesNotHaveDuplicates();
     }
 

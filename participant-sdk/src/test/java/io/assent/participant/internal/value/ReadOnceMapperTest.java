@@ -38,8 +38,8 @@ class ReadOnceMapperTest {
 
         for (Object part : List.of(rows, once, stream, numbers, Map.of("rows", rows), Optional.of(rows))) {
             assertThat(codec.writeIfRestorable(new Batch("a", part))).isEmpty();
-            assertThat(new ValueHashes(codec, "salt").digest(new Batch("a", part)))
-                    .isNotEqualTo(new ValueHashes(codec, "salt").digest(new Batch("b", part)));
+            assertThat(new ValueHashes(codec, "salt").earlierDigest(new Batch("a", part)))
+                    .isNotEqualTo(new ValueHashes(codec, "salt").earlierDigest(new Batch("b", part)));
         }
         assertThat(codec(Iterable.class).writeIfRestorable(once)).isEmpty();
 

@@ -2,11 +2,11 @@ package io.assent.demo.cluster;
 
 import io.assent.launcher.Server;
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.initiator.LastCall;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.Protocol;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,8 +38,8 @@ public final class ScriptedTransfers {
 
     public ScriptedTransfers(CoordinatorClient coordinators, Protocol protocol) {
         Duration timeout = Duration.ofSeconds(90);
-        template = new DistributedTransactionTemplate(
-                        new DistributedTransactions(coordinators, LocalBranches.NONE, timeout, "demo"))
+        template = new DistributedTransactions(coordinators, LocalBranches.NONE, timeout, "demo")
+                .template()
                 .withName("demo")
                 .withProtocol(protocol);
         http = ClusterClient.propagating(Duration.ofSeconds(15), coordinators.coordinators());

@@ -1,6 +1,6 @@
 package io.assent.bank.account;
 
-import io.assent.participant.LocalBranches;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.xa.spring.OwnBranches;
 import org.springframework.aop.TargetSource;
 import org.springframework.aop.framework.ProxyFactory;

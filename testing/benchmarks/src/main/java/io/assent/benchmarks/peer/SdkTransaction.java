@@ -3,14 +3,14 @@ package io.assent.benchmarks.peer;
 import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Participants.Participant;
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;
@@ -37,8 +37,7 @@ public final class SdkTransaction implements Workload {
     public SdkTransaction(List<URI> coordinators, List<Participant> participants) {
         RestCoordinatorClient client = new RestCoordinatorClient(coordinators, null, CONNECT, RESPONSE_TIMEOUT);
         client.cluster(Deadline.in(RESPONSE_TIMEOUT)); // A service does this at startup.
-        template = new DistributedTransactionTemplate(
-                new DistributedTransactions(client, LocalBranches.NONE, TIMEOUT, "benchmarks"));
+        template = new DistributedTransactions(client, LocalBranches.NONE, TIMEOUT, "benchmarks").template();
         host = participants.getFirst().endpoint().resolve("/").toString();
         members = participants.stream()
                 .map(one -> BranchMember.of(Member.of(one.id(), one.endpoint().toString())))

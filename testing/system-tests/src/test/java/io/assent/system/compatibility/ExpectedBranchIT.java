@@ -3,14 +3,10 @@ package io.assent.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.ClusterClient;
-import io.assent.launcher.Jvm;
-import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Tests what a later leader does with a logged branch that only its caller has enlisted, and that therefore has no
- * endpoint. One node is killed and restarted, first with release 0.0.7, which does not know such branches.
+ * endpoint. A single node is restarted.
  */
 @FullTierTest
 class ExpectedBranchIT {
@@ -53,26 +49,17 @@ class ExpectedBranchIT {
     private UpgradeCluster cluster;
 
     @Test
-    void earlierReleaseAbortsAndThisOneCommitsOnlyIfTheBranchIsListed() throws IOException {
-        List<String> released = Jvm.jar(new Release("cb47c16f").coordinatorJar());
+    void commitsOnlyIfTheBranchIsListed() {
         cluster = new UpgradeCluster(directory, 1);
         cluster.start(0, TestJars.coordinator().program(), CLIENTS);
-        Polling.until(
-                "the latest cluster version",
-                Timeouts.CONDITION,
-                () -> get("/v1/cluster").path("version").asInt(-1) == ClusterVersion.LATEST);
-        List<String> ids = List.of(beginAndEnlist(), beginAndEnlist(), beginAndEnlist(), beginAndEnlist());
-
-        restart(released);
-        assertThat(commit(ids.get(0), List.of())).contains("BRANCH_MISMATCH");
-        assertThat(commit(ids.get(1), listed)).contains("BRANCH_MISMATCH");
+        List<String> ids = List.of(beginAndEnlist(), beginAndEnlist());
 
         restart(TestJars.coordinator().program());
-        assertThat(commit(ids.get(2), List.of())).contains("BRANCH_MISMATCH");
-        assertThat(commit(ids.get(3), listed)).contains("COMMITTED");
+        assertThat(commit(ids.get(0), List.of())).contains("BRANCH_MISMATCH");
+        assertThat(commit(ids.get(1), listed)).contains("COMMITTED");
         assertThat(ids)
                 .map(id -> get("/v1/transactions/" + id).path("outcome").asString())
-                .containsExactly("ABORTED", "ABORTED", "ABORTED", "COMMITTED");
+                .containsExactly("ABORTED", "COMMITTED");
     }
 
     private void restart(List<String> program) {

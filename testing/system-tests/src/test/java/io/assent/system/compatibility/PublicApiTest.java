@@ -2,88 +2,97 @@ package io.assent.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Sampled;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.filter.JavadocLikePackageFilter;
+import japicmp.model.JApiBehavior;
+import japicmp.model.JApiChangeStatus;
+import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiParameter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.SortedSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.util.ClassUtils;
 
-/** Tests that programs that were compiled against a release still compile and link against this build. */
+/** Tests with japicmp that programs which were written against the last release still compile and link. */
+@SystemTest
 class PublicApiTest {
 
-    private static final String RELEASES = "io.assent.system.compatibility.Release#all";
+    /** The packages in the Javadoc for users. */
+    private static final List<String> PACKAGES = List.of(
+            "io.assent.participant",
+            "io.assent.participant.action",
+            "io.assent.participant.facts",
+            "io.assent.participant.file",
+            "io.assent.participant.initiator",
+            "io.assent.participant.saga",
+            "io.assent.protocol",
+            "io.assent.protocol.api",
+            "io.assent.test");
 
-    private static SortedSet<String> current(List<String> released) {
-        return Signatures.of(released.stream()
-                .map(Signatures::typeName)
-                .distinct()
-                .<Class<?>>map(name -> ClassUtils.resolveClassName(name, null))
-                .toList());
-    }
-
-    @ParameterizedTest
-    @MethodSource(RELEASES)
-    void everyReleasedSignatureStillExists(Release release) throws IOException {
-        List<String> released = Files.readAllLines(release.signaturesFile());
-        SortedSet<String> current = current(released);
-
-        assertThat(released)
-                .isNotEmpty()
-                // An abstract method may gain a default implementation.
-                .filteredOn(line -> !Signatures.isObligation(line) && !current.contains(line))
-                .as("removed or changed since %s", release)
-                .isEmpty();
-    }
-
-    @ParameterizedTest
-    @MethodSource(RELEASES)
-    void noReleasedTypeRequiresANewMethodFromItsImplementations(Release release) throws IOException {
-        List<String> released = Files.readAllLines(release.signaturesFile());
-
-        assertThat(current(released))
-                .filteredOn(line -> Signatures.isObligation(line) && !released.contains(line))
-                .as("added without a default since %s", release)
-                .isEmpty();
-    }
+    private static final List<String> JARS = List.of(
+            "libraries/protocol/target/assent-protocol-0.1.0-SNAPSHOT.jar",
+            "libraries/test-support/target/assent-test-0.1.0-SNAPSHOT.jar",
+            "participant-sdk/target/assent-participant-sdk-0.1.0-SNAPSHOT.jar");
 
     @Test
-    void packagesForApplicationsHaveNoInternalTypeThatNoReleaseHasRecorded() throws IOException {
-        Set<String> recorded = new HashSet<>();
-        for (Release release : Release.all()) {
-            Files.readAllLines(release.signaturesFile()).forEach(line -> recorded.add(Signatures.typeName(line)));
-        }
+    void everyIncompatibleChangeIsDeclared() throws IOException {
+        JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+        PACKAGES.forEach(name -> options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true)));
+        List<JApiClass> types = new JarArchiveComparator(options)
+                .compare(archivesIn(Release.LAST.checkout()), archivesIn(Repository.ROOT));
 
-        assertThat(InternalApi.in(DocumentedApi.currentSources()).types())
-                .as("internal types, of which a new one belongs in an internal package")
-                .isNotEmpty()
-                .isSubsetOf(recorded);
+        List<String> declared = Files.readAllLines(Release.RECORDS.resolve("api-changes.list")).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .toList();
+
+        assertThat(types).anyMatch(type -> type.getFullyQualifiedName().endsWith(".TransactionContext"));
+        assertThat(types.stream().flatMap(PublicApiTest::incompatibleChanges))
+                .containsExactlyInAnyOrderElementsOf(declared);
     }
 
-    /** Prevents an edit of the recorded file from hiding an incompatible change. */
-    @SystemTest
-    @Sampled
-    @ParameterizedTest
-    @MethodSource("io.assent.system.compatibility.Release#sample")
-    void theSignatureFileOfEachReleaseMatchesItsPublicApi(Release release) throws IOException {
-        assertThat(Files.readAllLines(release.signaturesFile())).isEqualTo(DocumentedApi.of(release));
+    private static List<JApiCmpArchive> archivesIn(Path checkout) {
+        return JARS.stream()
+                .map(jar -> new JApiCmpArchive(checkout.resolve(jar).toFile(), ""))
+                .toList();
     }
 
-    @Test
-    void everyRecordedFileBelongsToATestedRelease() throws IOException {
-        try (Stream<Path> files = Files.list(Release.RECORDS)) {
-            assertThat(files)
-                    .containsExactlyInAnyOrderElementsOf(Release.all().stream()
-                            .flatMap(release -> Stream.of(release.signaturesFile(), release.namesFile()))
-                            .toList());
+    /** Names the type if it has changed itself, and each of its changed members unless it has been removed. */
+    private static Stream<String> incompatibleChanges(JApiClass type) {
+        String name = type.getFullyQualifiedName();
+        if (type.getChangeStatus() == JApiChangeStatus.REMOVED) {
+            return Stream.of(name);
         }
+        Stream<String> own = isIncompatible(type) ? Stream.of(name) : Stream.empty();
+        Stream<String> fields = type.getFields().stream()
+                .filter(PublicApiTest::isIncompatible)
+                .map(field -> name + "#" + field.getName());
+        Stream<String> behaviors = Stream.concat(type.getConstructors().stream(), type.getMethods().stream())
+                .filter(PublicApiTest::isIncompatible)
+                .map(behavior -> name + "#" + signatureOf(behavior));
+        return Stream.concat(own, Stream.concat(fields, behaviors));
+    }
+
+    private static boolean isIncompatible(JApiCompatibility element) {
+        return element.getCompatibilityChanges().stream()
+                .anyMatch(change -> !change.isBinaryCompatible() || !change.isSourceCompatible());
+    }
+
+    private static String signatureOf(JApiBehavior behavior) {
+        return behavior.getParameters().stream()
+                .map(JApiParameter::getType)
+                .map(PublicApiTest::simpleName)
+                .collect(Collectors.joining(",", simpleName(behavior.getName()) + "(", ")"));
+    }
+
+    private static String simpleName(String name) {
+        return name.substring(name.lastIndexOf('.') + 1);
     }
 }

@@ -2,12 +2,8 @@ package io.assent.system.compatibility;
 
 import io.assent.launcher.Command;
 import io.assent.launcher.ExtractedJar;
-import io.assent.launcher.Jvm;
 import io.assent.protocol.Repository;
 import io.assent.system.Maven;
-import io.assent.system.Sample;
-import io.assent.system.TestJars;
-import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
@@ -19,78 +15,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
-/**
- * An earlier release, identified by its commit. Its jars are built from the Git history on first use and kept under
- * {@code target/releases}.
- */
+/** A release, which the tests build from the Git history. */
 public record Release(String commit) {
 
-    /** Holds two text files for each release: {@code <commit>.api} and {@code <commit>.txt}. */
+    /** The release whose programs and clusters must work with this build. */
+    public static final Release LAST = new Release("c222d9de");
+
     static final Path RECORDS = Path.of("src", "test", "resources", "released");
 
     private static final Path BUILDS = Path.of("target", "releases").toAbsolutePath();
 
     /** The static analysis of a release's build. It has passed once, changes no class file, and doubles the build time. */
     private static final Pattern ANALYSIS = Pattern.compile("<arg>-(Xplugin|J).*</arg>|<fork>true</fork>");
-
-    /** Returns the releases, oldest first. */
-    public static List<Release> all() {
-        return Stream.of(
-                        "92eda31",
-                        "79a2395",
-                        "a4a63a82",
-                        "06db6ed1",
-                        "6bdd67f4",
-                        "ee24a783",
-                        "cb47c16f",
-                        "64c0d7bd",
-                        "8b13b934")
-                .map(Release::new)
-                .toList();
-    }
-
-    /** Returns the newest release, or all of them in the full tier. */
-    static List<Release> sample() {
-        return Sample.of(all(), List.of(all().getLast()));
-    }
-
-    static Stream<Release> early() {
-        return all().stream().filter(Release::isEarly);
-    }
-
-    static Stream<Release> later() {
-        return all().stream().filter(release -> !release.isEarly());
-    }
-
-    /** Returns whether this is one of the first two releases, which have no cluster versions, leases or test kit. */
-    public boolean isEarly() {
-        return List.of("92eda31", "79a2395").contains(commit);
-    }
-
-    /** Returns whether the record of this release has even the types and members that are marked as internal. */
-    boolean recordsInternalApi() {
-        return isEarly() || List.of("a4a63a82", "06db6ed1", "6bdd67f4").contains(commit);
-    }
-
-    /** Returns whether a coordinator of this release can deliver COMMIT in its response to the commit request. */
-    boolean deliversCommitInResponse() {
-        return predecessors().stream().anyMatch(earlier -> earlier.commit.equals("6bdd67f4"));
-    }
-
-    /** Returns the releases before this one. */
-    List<Release> predecessors() {
-        return all().stream().takeWhile(release -> !release.equals(this)).toList();
-    }
-
-    /** Returns whether a coordinator of this release fails to start if a snapshot arrives while it opens a group. */
-    boolean failsOnSnapshotDuringStart() {
-        return isEarly() || commit.equals("a4a63a82");
-    }
-
-    /** Returns the file of the release's public Java signatures. */
-    Path signaturesFile() {
-        return RECORDS.resolve(commit + ".api");
-    }
 
     /** Returns the file of the release's properties, routes and metrics. */
     Path namesFile() {
@@ -131,7 +67,7 @@ public record Release(String commit) {
     private void build(Path checkout) throws IOException {
         Path pom = checkout.resolve("pom.xml");
         Files.writeString(pom, ANALYSIS.matcher(Files.readString(pom)).replaceAll(""));
-        // The first release needs its test jars to exist, which rules out -Dmaven.test.skip. Empty ones will do.
+        // Modules depend on each other's test jars, which rules out -Dmaven.test.skip. Empty ones will do.
         try (Stream<Path> files = Files.walk(checkout)) {
             for (Path tests : files.filter(file -> file.endsWith("src/test")).toList()) {
                 FileSystemUtils.deleteRecursively(tests);
@@ -141,7 +77,7 @@ public record Release(String commit) {
                         "-Dmaven.repo.local=" + Maven.localRepository(),
                         "-DskipTests",
                         "-Dmaven.source.skip",
-                        "--projects=coordinator,sample-bank" + (isEarly() ? "" : ",:assent-test"),
+                        "--projects=coordinator,sample-bank,:assent-test",
                         "--also-make",
                         "package")
                 .in(checkout)
@@ -154,25 +90,9 @@ public record Release(String commit) {
         return checkout().resolve("node/assent-coordinator.jar");
     }
 
-    /** Returns the directory of the classes of {@code assent-test}, which an early release does not have. */
-    Path testSupportClasses() throws IOException {
-        Path libraries = checkout().resolve("libraries");
-        return (Files.exists(libraries) ? libraries : checkout()).resolve("test-support/target/classes");
-    }
-
     /** Returns the bank as it was released, with its own SDK and libraries. */
     public ExtractedJar bank() throws IOException {
         return new ExtractedJar(checkout().resolve("bank/assent-bank.jar"), List.of());
-    }
-
-    /** Returns the program that runs the released bank's classes, not recompiled, on the SDK of this build. */
-    List<String> bankOnCurrentSdk() throws IOException {
-        Path classes = checkout().resolve("sample-bank/target/classes");
-        return List.of(
-                Jvm.VERIFY_CLASSES,
-                "-cp",
-                classes + File.pathSeparator + TestJars.bank().libraries() + File.separator + "*",
-                "io.assent.bank.BankApplication");
     }
 
     @Override

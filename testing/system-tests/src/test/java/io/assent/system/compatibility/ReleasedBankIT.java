@@ -12,7 +12,6 @@ import io.assent.launcher.Server;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Repository;
-import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.BankRequests;
 import io.assent.system.ServerGroup;
@@ -30,22 +29,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that the sample bank application of each earlier release works with the current coordinator and bank. The old
- * bank runs both with the SDK of its release and with the current SDK. Also tests that every released property, route
- * and metric still exists.
+ * Tests that the sample bank of the last release works with the current coordinator and bank, and that every released
+ * property, route and metric still exists.
  */
 @SystemTest
 class ReleasedBankIT {
 
     private static final String WRITE = "assent.released.write";
-
-    /** On H2, a released SDK can miss its own commit of a recovered branch unless the application sets this. */
-    private static final String NO_RESULT_REUSE =
-            "--spring.datasource.hikari.connection-init-sql=SET OPTIMIZE_REUSE_RESULTS 0";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -60,17 +52,14 @@ class ReleasedBankIT {
         servers = new ServerGroup(directory);
     }
 
-    @Sampled
-    @ParameterizedTest
-    @MethodSource("io.assent.system.compatibility.Release#sample")
-    void aReleasedBankWorksWithThisBuildAndNoPropertyRouteOrMetricIsRemoved(Release release) throws IOException {
-        List<String> asReleased = release.bank().program();
+    @Test
+    void aReleasedBankWorksWithThisBuildAndNoPropertyRouteOrMetricIsRemoved() throws IOException {
+        List<String> asReleased = Release.LAST.bank().program();
         Server coordinator = servers.startCoordinator(
                 TestJars.coordinator().program(), ReleasedNames.OPTION, ReleasedNames.LRA_OPTION);
-        Server released = servers.startBank("released", asReleased, coordinator, NO_RESULT_REUSE);
-        Server upgraded = servers.startBank("upgraded", release.bankOnCurrentSdk(), coordinator);
+        Server released = servers.startBank("released", asReleased, coordinator);
         Server current = servers.startBank("current", TestJars.bank().program(), coordinator, ReleasedNames.OPTION);
-        List<Server> banks = List.of(released, upgraded, current);
+        List<Server> banks = List.of(released, current);
 
         transferBetweenAll(coordinator, banks);
         killBetweenVoteAndCommit(coordinator, released, current);
@@ -78,9 +67,7 @@ class ReleasedBankIT {
         client.openAccount(current, "late", BigDecimal.TEN);
 
         List<String> names = new ReleasedNames().of(Repository.ROOT, coordinator, current);
-        for (Release each : Release.all()) {
-            assertThat(names).as("the names of %s", each).containsAll(Files.readAllLines(each.namesFile()));
-        }
+        assertThat(names).containsAll(Files.readAllLines(Release.LAST.namesFile()));
         assertThat(new ReleasedNames().scrapeMetricNames(coordinator, current))
                 .as("the metrics that the alerts and the dashboard in deploy/ query")
                 .containsAll(WatchedMetrics.queried());
@@ -132,19 +119,18 @@ class ReleasedBankIT {
         }
     }
 
-    /** Records the signatures and names of the commit in {@code -Dassent.released.write}. */
+    /** Records the names of the last release. */
     @Test
-    @EnabledIfSystemProperty(named = WRITE, matches = "[0-9a-f]{7,}")
+    @EnabledIfSystemProperty(named = WRITE, matches = "true")
     void writesARelease() throws IOException {
-        Release release = new Release(System.getProperty(WRITE));
+        Release release = Release.LAST;
         Server coordinator = servers.startCoordinator(
                 Jvm.jar(release.coordinatorJar()), ReleasedNames.OPTION, ReleasedNames.LRA_OPTION);
         Server bank = servers.startBank("bank", release.bank().program(), coordinator, ReleasedNames.OPTION);
         transferBetweenAll(coordinator, List.of(bank));
 
-        Files.write(release.signaturesFile(), DocumentedApi.of(release));
         Files.write(release.namesFile(), new ReleasedNames().of(release.checkout(), coordinator, bank));
 
-        assertThat(Release.all()).contains(release);
+        assertThat(release.namesFile()).isNotEmptyFile();
     }
 }

@@ -8,22 +8,20 @@ import io.assent.system.Timeouts;
 import io.assent.system.failure.RollingRestarts;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that services on a released SDK need no change to get through a rolling restart of the coordinators. */
 @FullTierTest
 class ReleasedBankRestartIT {
 
-    @ParameterizedTest
-    @MethodSource("io.assent.system.compatibility.Release#all")
-    void aRollingRestartOfTheCoordinatorsAbortsNoTransfer(
-            Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
+    @Test
+    void aRollingRestartOfTheCoordinatorsAbortsNoTransfer(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+            throws IOException {
         try (LocalCluster cluster = new LocalCluster(
                 Timeouts.withSlowElections(TestJars.coordinator().program()),
-                release.bank().program(),
+                Release.LAST.bank().program(),
                 directory,
                 Databases.EMBEDDED)) {
             RollingRestarts.run(cluster, cluster.coordinators().size());

@@ -30,13 +30,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Tests that the current SDK works with the coordinator of each release, which may not know its newer requests. */
+/** Tests that the current SDK works with the coordinator of the last release. */
 @FullTierTest
 class ReleasedCoordinatorIT {
 
@@ -46,31 +45,26 @@ class ReleasedCoordinatorIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    @ParameterizedTest
-    @MethodSource("io.assent.system.compatibility.Release#all")
-    void concurrentTransactionsCommitWhetherOrNotTheReleaseHasTheLeasesRoute(Release release) throws IOException {
+    @Test
+    void transactionsCommitWithLeasesAndInlineCommits() throws IOException {
         try (ServerGroup servers = new ServerGroup(directory);
                 ExecutorService callers = Executors.newFixedThreadPool(CALLERS)) {
             Server coordinator = servers.startCoordinator(
-                    List.of("-jar", release.coordinatorJar().toString()), ReleasedNames.OPTION);
+                    List.of("-jar", Release.LAST.coordinatorJar().toString()), ReleasedNames.OPTION);
             servers.awaitReady();
             var client = new RestCoordinatorClient(List.of(coordinator.url()), null, TIMEOUT, TIMEOUT);
 
             Polling.until("the SDK has requested a lease", Timeouts.CONDITION, () -> {
                 commitMany(client, callers);
-                return hasRespondedToPost(coordinator, release.isEarly() ? "status:404" : "uri:/v1/leases");
+                return hasRespondedToPost(coordinator, "uri:/v1/leases");
             });
             commitMany(client, callers);
 
-            assertThat(PlainHttp.post(coordinator.url() + "/v1/leases", "{\"count\":2}")
-                            .statusCode())
-                    .isEqualTo(release.isEarly() ? 404 : 201);
-            assertLocalBranchCommits(client, release);
+            assertLocalBranchCommits(client);
         }
     }
 
-    /** If the release does not deliver COMMIT in the response, the client must fall back to an ordinary request. */
-    private static void assertLocalBranchCommits(RestCoordinatorClient client, Release release) {
+    private static void assertLocalBranchCommits(RestCoordinatorClient client) {
         Deadline until = Deadline.in(TIMEOUT);
         TransactionId id = client.begin(new BeginRequest(null, TIMEOUT.toString(), "local", null, null), until);
         String ack = "{\"replies\":[{\"transaction\":\"" + id + "\",\"branch\":\"own\",\"type\":\"ACK\"}]}";
@@ -95,7 +89,7 @@ class ReleasedCoordinatorIT {
                     "the branch has acknowledged",
                     Timeouts.CONDITION,
                     () -> client.get(id, Deadline.in(TIMEOUT)).state().equals("COMMITTED"));
-            assertThat(deliveredInResponse.get()).isEqualTo(release.deliversCommitInResponse());
+            assertThat(deliveredInResponse).isTrue();
         } finally {
             endpoint.stop();
         }

@@ -2,7 +2,6 @@ package io.assent.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
@@ -10,14 +9,10 @@ import io.assent.system.KeyedCommits;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import java.io.IOException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,8 +20,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that no commit is lost when a coordinator is killed while it converts the data of a release, takes a
- * checkpoint, or installs a snapshot.
+ * Tests that no commit is lost when a coordinator is killed while it takes a checkpoint or installs a snapshot.
  */
 @FullTierTest
 class SnapshotKillIT {
@@ -53,49 +47,17 @@ class SnapshotKillIT {
     }
 
     @Test
-    void noCommitIsLostWhenANodeIsKilledWhileConvertingOldDataOrTakingASnapshot() throws Exception {
+    void noCommitIsLostWhenANodeIsKilledWhileTakingASnapshot() {
         Path data = directory.resolve("data");
         List<String> arguments = new ArrayList<>(FREQUENT_SNAPSHOTS);
         arguments.add("--assent.node.data-dir=" + data);
-        Server released =
-                servers.start("released", Ports.freeUrl(), Jvm.jar(new Release("79a2395").coordinatorJar()), arguments);
-        commits.commit(released, 100);
-        released.kill();
-
         Server node =
                 servers.start("current", Ports.freeUrl(), TestJars.coordinator().program(), arguments);
-        assertThat(commits.killWhenFileAppears(node, node, data.resolve("store/0/0"), "CURRENT"))
-                .isTrue();
-        node.start();
-        commits.assertKnownTo(node);
-
-        // The first checkpoint follows the new version at once. It is attempted again after each start.
-        CompletableFuture<?> raised = CompletableFuture.runAsync(() -> raiseVersion(node), Thread::startVirtualThread);
-        assertThat(commits.killWhenFileAppears(
-                        released, node, data.resolve(GROUP).resolve(STAGING), "checkpoint."))
-                .isTrue();
-        raised.join();
-        assertThat(data.resolve(GROUP).resolve("sm").toFile().list()).allMatch(name -> name.startsWith("snapshot."));
-        node.start();
-        commits.assertKnownTo(node);
 
         for (int i = 0; i < 3; i++) {
             commits.commit(node, 30);
             killDuring(node, node, data.resolve(GROUP).resolve(STAGING), "checkpoint.");
             commits.assertKnownTo(node);
-        }
-    }
-
-    private static void raiseVersion(Server node) {
-        HttpRequest request = HttpRequest.newBuilder(node.url().resolve("/v1/cluster"))
-                .header("Content-Type", "application/json")
-                .method("PATCH", HttpRequest.BodyPublishers.ofString("{\"version\":1}"))
-                .build();
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            // The node may be killed before it responds.
-            http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
-                    .exceptionally(failure -> null)
-                    .join();
         }
     }
 

@@ -6,10 +6,10 @@ import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.TransactionView;
@@ -84,11 +84,12 @@ final class StoredDataCluster implements AutoCloseable {
                 "--bank.data-dir=" + directory.resolve(BANK));
         List<URI> coordinators = List.of(coordinatorUrl);
         propagating = ClusterClient.propagating(Duration.ofSeconds(40), coordinators);
-        template = new DistributedTransactionTemplate(new DistributedTransactions(
-                new RestCoordinatorClient(coordinators, null, Timeouts.REQUEST, Timeouts.REQUEST),
-                LocalBranches.NONE,
-                Duration.ofSeconds(90),
-                "stored"));
+        template = new DistributedTransactions(
+                        new RestCoordinatorClient(coordinators, null, Timeouts.REQUEST, Timeouts.REQUEST),
+                        LocalBranches.NONE,
+                        Duration.ofSeconds(90),
+                        "stored")
+                .template();
     }
 
     private Server server(String name, URI url, List<String> program, String... arguments) {

@@ -5,21 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.Attempt;
 import io.assent.demo.cluster.LedgerAudit;
 import io.assent.launcher.Polling;
+import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.TransactionView;
+import io.assent.system.KeyedCommits;
 import io.assent.system.Sample;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -44,9 +47,8 @@ class StoredDataIT {
     /** The only data set without a history database and a backup. */
     private static final String BEFORE_BACKUPS = "92eda31.zip";
 
-    /** The data sets of format commits that lie between two releases. */
-    private static final List<String> BETWEEN_RELEASES =
-            List.of("aab323a.zip", "a5af989.zip", "996e831a.zip", "ab6e3479.zip");
+    /** The oldest data set with a backup. */
+    private static final String FIRST_BACKUP = "79a2395.zip";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -59,31 +61,48 @@ class StoredDataIT {
         }
     }
 
-    private static Path dataOf(Release release) {
-        return DATA_SETS.resolve(release + ".zip");
-    }
-
     static List<Path> stored() throws IOException {
-        return Sample.of(all(), withoutMiddleReleases(Release.all()));
+        return Sample.of(all(), withLastRelease(BEFORE_BACKUPS));
     }
 
-    /** Returns the data sets of the first and the last release, and those of formats that are newer than any release. */
-    private static List<Path> withoutMiddleReleases(List<Release> releases) throws IOException {
-        List<Path> sample = new ArrayList<>(all());
-        sample.removeAll(Release.all().stream().map(StoredDataIT::dataOf).toList());
-        sample.removeAll(BETWEEN_RELEASES.stream().map(DATA_SETS::resolve).toList());
-        sample.addAll(List.of(dataOf(releases.getFirst()), dataOf(releases.getLast())));
-        return sample;
+    private static List<Path> withLastRelease(String oldest) {
+        return List.of(DATA_SETS.resolve(oldest), DATA_SETS.resolve(Release.LAST + ".zip"));
     }
 
     @Sampled
     @ParameterizedTest
     @MethodSource("stored")
     void reportsStoredOutcomesCompletesOpenTransactionsAndAcceptsNewOnes(Path file) throws IOException {
+        assertOpens(file, coordinator -> {});
+    }
+
+    @Test
+    @FullTierTest
+    void opensTheOldestDataAfterKillsDuringItsConversion() throws IOException {
+        Path data = directory.resolve("coordinator");
+        Path group = data.resolve("raft/61737365-6e74-0000-0000-000000000000");
+
+        assertOpens(DATA_SETS.resolve(BEFORE_BACKUPS), coordinator -> {
+            killWhenFileAppears(coordinator, data.resolve("store/0/0"), "CURRENT");
+            killWhenFileAppears(coordinator, group.resolve("snapshot.part"), "checkpoint.");
+        });
+
+        assertThat(group.resolve("sm").toFile().list()).anyMatch(name -> name.startsWith("checkpoint."));
+        assertThat(data.resolve("node")).content().contains("version=4");
+    }
+
+    private static void killWhenFileAppears(Server coordinator, Path parent, String prefix) {
+        coordinator.start(StoredDataCluster.MAX_LOG_RETENTION, StoredDataCluster.MAX_HISTORY_RETENTION);
+        assertThat(new KeyedCommits().killWhenFileAppears(coordinator, coordinator, parent, prefix))
+                .isTrue();
+    }
+
+    private void assertOpens(Path file, Consumer<Server> beforeStart) throws IOException {
         StoredData data = StoredData.unpack(file, directory);
         LedgerAudit audit;
         try (StoredDataCluster cluster = new StoredDataCluster(
                 TestJars.coordinator().program(), TestJars.bank().program(), directory)) {
+            beforeStart.accept(cluster.coordinator());
             cluster.coordinator().start(StoredDataCluster.MAX_LOG_RETENTION, StoredDataCluster.MAX_HISTORY_RETENTION);
             cluster.bank().start();
             cluster.awaitReady(cluster.coordinator());
@@ -180,8 +199,7 @@ class StoredDataIT {
 
     static List<Path> withBackup() throws IOException {
         return Sample.of(
-                all().stream().filter(file -> !file.endsWith(BEFORE_BACKUPS)).toList(),
-                withoutMiddleReleases(Release.all().stream().skip(1).toList()));
+                all().stream().filter(file -> !file.endsWith(BEFORE_BACKUPS)).toList(), withLastRelease(FIRST_BACKUP));
     }
 
     @Sampled

@@ -1,10 +1,8 @@
 package io.assent.system.compatibility;
 
 import io.assent.demo.cluster.ClusterClient;
-import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import io.assent.system.failure.ChangingCluster;
@@ -24,7 +22,6 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.springframework.http.MediaType;
-import org.springframework.http.ResponseEntity;
 import org.springframework.web.client.RestClient;
 import tools.jackson.databind.JsonNode;
 
@@ -37,7 +34,6 @@ final class UpgradeCluster implements AutoCloseable {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final String GROUP = "raft/61737365-6e74-0000-0000-000000000000";
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?([0-9]+).*");
-    private static final Pattern SNAPSHOT = Pattern.compile("[a-z]+[.-][0-9]+_([0-9]+)");
 
     private final ChangingCluster nodes;
     private final List<String> ids;
@@ -86,26 +82,6 @@ final class UpgradeCluster implements AutoCloseable {
         client.awaitReady(launch(node, program, arguments));
     }
 
-    /**
-     * Restarts a node with a release, and waits until it is ready. If an early snapshot would make the release fail, the
-     * other nodes are paused until this one opens its HTTP port, which it does after it has opened its group.
-     */
-    void rollBack(int node, Release release) throws IOException {
-        List<String> program = Jvm.jar(release.coordinatorJar());
-        process(node).close();
-        List<Server> paused = nodes.members().stream()
-                .filter(other -> release.failsOnSnapshotDuringStart() && other.isAlive())
-                .toList();
-        paused.forEach(other -> other.signal("STOP"));
-        try {
-            Server server = launch(node, program);
-            server.awaitReady(Timeouts.CONDITION, () -> !server.isStarting());
-        } finally {
-            paused.forEach(other -> other.signal("CONT"));
-        }
-        client.awaitReady(process(node));
-    }
-
     /** Returns the node's most recent process. */
     Server process(int node) {
         return nodes.member(ids.get(node));
@@ -132,7 +108,7 @@ final class UpgradeCluster implements AutoCloseable {
         return Integer.parseInt(leader.substring(1));
     }
 
-    /** Transfers leadership to a node. The current leader must run this build. */
+    /** Transfers leadership to a node. */
     void lead(int node) {
         Polling.until("n" + node + " leads", Timeouts.CONDITION, () -> {
             int leader = leader(node);
@@ -152,29 +128,11 @@ final class UpgradeCluster implements AutoCloseable {
         return http.get().uri(process(node).url() + "/v1/cluster").retrieve().requiredBody(JsonNode.class);
     }
 
-    ResponseEntity<String> raiseVersion(int node) {
-        return http.patch()
-                .uri(process(node).url() + "/v1/cluster")
-                .contentType(MediaType.APPLICATION_JSON)
-                .body(Map.of("version", ClusterVersion.LATEST))
-                .retrieve()
-                .toEntity(String.class);
-    }
-
     void awaitVersion(int node, int version) {
         Polling.until(
                 "n" + node + " shows version " + version,
                 Timeouts.CONDITION,
                 () -> status(node).path("version").asInt(-1) == version);
-    }
-
-    /** Waits until the node has a snapshot that is newer than all of its current ones. */
-    void awaitSnapshot(int node) {
-        long newest = indexes(node, "sm", SNAPSHOT).max().orElse(-1);
-        Polling.until(
-                "n" + node + " takes a snapshot",
-                Timeouts.CONDITION,
-                () -> indexes(node, "sm", SNAPSHOT).anyMatch(index -> index > newest));
     }
 
     /** Returns the first index of the node's newest log segment. */

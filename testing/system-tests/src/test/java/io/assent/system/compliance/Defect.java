@@ -161,14 +161,6 @@ record Defect(Scenario scenario, String description, String observation, boolean
                     "committed without the branch",
                     new Edit("if not self.enlist(transaction):", "if False:")),
             fails(
-                    Scenario.COPIED_PROOF,
-                    "does not enlist after a proof",
-                    "committed without the branch",
-                    new Edit(
-                            "db = participant.store.db",
-                            "db = participant.store.db; participant.proven = 'Assent-Path' in self.headers"),
-                    new Edit("if not self.enlist(transaction):", "if not (self.proven or self.enlist(transaction)):")),
-            fails(
                     Scenario.CACHED_RESPONSE,
                     "names no transaction",
                     "does not name the transaction",

@@ -149,8 +149,7 @@ class ActionsPageIT {
 
     @Test
     void completesTheActionsThatAReleasedSdkLeftPending(@TempDir Path classes) throws IOException {
-        List<String> released =
-                PageExample.compileExample("actions.md", BEANS, new Release("a4a63a82").bank(), "", classes);
+        List<String> released = PageExample.compileExample("actions.md", BEANS, Release.LAST.bank(), "", classes);
         replaceShop(released, "--assent.actions.paused=true");
         String committed = begin(Protocol.TWO_PHASE);
         commit(committed, order("pending", "Assent-Transaction", committed));

@@ -4,7 +4,7 @@ import io.assent.demo.cluster.Attempt;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
-import io.assent.participant.BranchField;
+import io.assent.participant.internal.state.BranchField;
 import io.assent.protocol.Member;
 import io.assent.protocol.api.BranchRequest;
 import io.assent.protocol.api.CommitBranch;
@@ -266,6 +266,6 @@ final class EdgeCaseLoad implements Runnable {
                 .toBodilessEntity()
                 .getHeaders()
                 .getOrEmpty(Headers.BRANCH);
-        return BranchField.read(lines).getFirst().member();
+        return BranchField.readAnswer(lines).members().getFirst().member();
     }
 }

@@ -11,13 +11,11 @@ import io.assent.system.compatibility.Release;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a cluster created by a release can be upgraded and grown while the banks of that release transfer money.
@@ -26,28 +24,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag(FullTierPart.SCALING)
 class UpgradedGrowthIT {
 
-    /** On H2, a released SDK can miss its own commit of a recovered branch unless the application sets this. */
-    private static final String NO_RESULT_REUSE =
-            "-Dspring.datasource.hikari.connection-init-sql=SET OPTIMIZE_REUSE_RESULTS 0";
-
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    static Stream<Arguments> clusters() {
-        return Release.all().stream().flatMap(release -> Stream.of(1, 3).map(size -> Arguments.of(release, size)));
-    }
-
     @ParameterizedTest
-    @MethodSource("clusters")
-    void anUpgradedClusterAddsNodesAndGroupsWithoutLosingTransfers(Release release, int size) throws Exception {
+    @ValueSource(ints = {1, 3})
+    void anUpgradedClusterAddsNodesAndGroupsWithoutLosingTransfers(int size) throws Exception {
         String[] first = IntStream.rangeClosed(1, size).mapToObj(i -> "n" + i).toArray(String[]::new);
         try (ChangingCluster nodes =
                 new ChangingCluster(directory, TestJars.coordinator().program())) {
             for (String id : first) {
-                nodes.define(id, Jvm.jar(release.coordinatorJar()), size == 1 ? List.of() : nodes.listing(first));
+                nodes.define(id, Jvm.jar(Release.LAST.coordinatorJar()), size == 1 ? List.of() : nodes.listing(first));
             }
             try (LocalCluster cluster =
-                    new LocalCluster(nodes.members(), release.bank().program(NO_RESULT_REUSE), directory)) {
+                    new LocalCluster(nodes.members(), Release.LAST.bank().program(), directory)) {
                 ClusterWorkload workload = ClusterWorkload.prepare(cluster, ClusterWorkload.ALL_PROTOCOLS);
                 nodes.addKeys(20);
                 workload.underLoad(() -> {
@@ -55,11 +45,6 @@ class UpgradedGrowthIT {
                     for (String id : first) {
                         nodes.start(id, size == 1 ? nodes.addressesOf(id) : nodes.listing(first));
                         nodes.awaitReady();
-                    }
-                    if (release.isEarly()) {
-                        assertThat(nodes.send("PATCH", "/v1/cluster", "{\"groups\":2}")
-                                        .body())
-                                .contains("requires version 2");
                     }
                     grow(nodes, size);
                     ClusterWorkload.ALL_PROTOCOLS.forEach(workload::awaitTransferUnder);
@@ -71,7 +56,6 @@ class UpgradedGrowthIT {
     }
 
     private static void grow(ChangingCluster nodes, int size) {
-        nodes.raiseVersion();
         if (size == 1) {
             nodes.join("n2", "n3");
         } else {

@@ -120,7 +120,7 @@ class SecuredClusterIT {
         CompletableFuture<Map<String, String>> received = new CompletableFuture<>();
         HttpServer shop = HttpServers.onFreePort();
         shop.createContext("/", exchange -> {
-            received.complete(Stream.of("Authorization", Headers.COORDINATOR_SIGNATURE, Headers.ENDPOINT_SIGNATURE)
+            received.complete(Stream.of("Authorization", Headers.ENDPOINT_SIGNATURE)
                     .collect(Collectors.toMap(name -> name, exchange.getRequestHeaders()::getFirst)));
             exchange.sendResponseHeaders(503, -1);
             exchange.close();
@@ -134,12 +134,11 @@ class SecuredClusterIT {
         }
     }
 
-    /** Returns the intercepted headers: all together, each alone, and the unbound signature in place of the bound. */
+    /** Returns the intercepted headers: all together, and each alone. */
     private static List<Map<String, String>> interceptedCredentials() throws Exception {
         Map<String, String> all = intercept();
         List<Map<String, String>> variants = new ArrayList<>(List.of(all));
         all.forEach((name, value) -> variants.add(Map.of(name, value)));
-        variants.add(Map.of(Headers.ENDPOINT_SIGNATURE, all.get(Headers.COORDINATOR_SIGNATURE)));
         return variants;
     }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
 
 /**
  * Exchanges batches with one coordinator. The response to a batch is a stream of JSON lines, with one <i>final</i> line
@@ -34,6 +35,9 @@ final class BatchChannel {
     /** The idle time after which a thread ends. */
     private static final long IDLE_SECONDS = 10;
 
+    /** How long requests are sent individually after status 404, with which a gateway may respond to a batch. */
+    private static final Duration SUSPENSION = Duration.ofMinutes(1);
+
     /** A request that has been queued or sent. */
     @FunctionalInterface
     private interface Submission {
@@ -44,9 +48,10 @@ final class BatchChannel {
 
     private final CoordinatorHttp http;
     private final URI coordinator;
-    private final BatchSupport support;
+    private final LongSupplier nanos;
     private final BatchCollector collector = new BatchCollector();
     private final PendingAcknowledgements acknowledgements;
+    private volatile long suspendedUntil;
 
     /**
      * Runs the senders and the timer for acknowledgements. Uses platform threads, because waiting callers that pin
@@ -58,7 +63,8 @@ final class BatchChannel {
     BatchChannel(CoordinatorHttp http, URI coordinator, LongSupplier nanos) {
         this.http = http;
         this.coordinator = coordinator;
-        this.support = new BatchSupport(nanos);
+        this.nanos = nanos;
+        this.suspendedUntil = nanos.getAsLong();
         this.acknowledgements = new PendingAcknowledgements(nanos);
         threads.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
@@ -81,10 +87,10 @@ final class BatchChannel {
             LocalParticipants.@Nullable InlineCommit offered,
             boolean concurrent,
             Duration timeout) {
-        if (!support.acceptsBatch(item)) {
+        if (nanos.getAsLong() - suspendedUntil < 0) {
             return Optional.empty();
         }
-        if (offered != null && support.acceptsInlineCommit()) {
+        if (offered != null) {
             return sendWithInlineCommit(item, offered, concurrent, timeout);
         }
         return concurrent ? sendBatched(item, timeout) : Optional.empty();
@@ -201,7 +207,9 @@ final class BatchChannel {
             long since = System.nanoTime();
             CompletableFuture<?> body = http.post(coordinator, ApiPaths.BATCH, json, head -> {
                 collector.recordRoundTrip(System.nanoTime() - since);
-                support.suspendIfUnsupported(head.statusCode(), requests);
+                if (head.statusCode() == HttpStatus.NOT_FOUND.value()) {
+                    suspendedUntil = nanos.getAsLong() + SUSPENSION.toNanos();
+                }
                 return reader.forStatus(head.statusCode());
             });
             return () -> body.cancel(false);

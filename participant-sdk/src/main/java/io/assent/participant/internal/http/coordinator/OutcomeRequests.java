@@ -151,7 +151,7 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
         try {
             return sendAbort(transaction, new AbortRequest(shorten(message), commitBranches(branches)), until);
         } catch (CoordinatorRefusedException e) {
-            // An older coordinator does not accept branches here, or one of them may be invalid. Abort without them.
+            // One of the branches may be invalid. Abort without them.
             return abort(transaction, message, until);
         }
     }
@@ -161,7 +161,7 @@ record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coor
             AbortRequest request = new AbortRequest(shorten(message), commitBranches(branches), /* deadlock= */ true);
             return sendAbort(transaction, request, until);
         } catch (CoordinatorRefusedException e) {
-            return abort(transaction, message, branches, until);
+            return abort(transaction, message, until);
         }
     }
 

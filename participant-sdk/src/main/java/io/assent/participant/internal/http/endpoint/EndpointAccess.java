@@ -17,9 +17,6 @@ import org.springframework.http.HttpHeaders;
  *   <li>With neither, the endpoint is open, and every sender but a browser counts as a coordinator.
  * </ul>
  *
- * <p>A <i>bound</i> signature, in {@link Headers#ENDPOINT_SIGNATURE}, covers the URL of the endpoint. Old coordinators
- * send only an unbound one, which is considered only if a signature is required. See {@link CoordinatorKeys}.
- *
  * @param secret the value of {@code assent.security.secret}, or {@code null}
  * @param keys verifies the signatures of coordinators
  * @param peerSecret authenticates peers, or {@code null} without a secret
@@ -56,8 +53,8 @@ public record EndpointAccess(
         if (secret != null || signatureRequired) {
             return identify(request) != Sender.UNKNOWN;
         }
-        String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
-        return bound != null && keys.isSigned(bound);
+        String signatures = request.getHeader(Headers.ENDPOINT_SIGNATURE);
+        return signatures != null && keys.isSigned(signatures);
     }
 
     /** Returns whether a coordinator has sent the request. */
@@ -65,17 +62,17 @@ public record EndpointAccess(
         if (signatureRequired) {
             return hasCoordinatorSignature(request);
         }
-        return secret == null ? !isFromBrowser(request) : hasSecretOrBoundSignature(request, secret);
+        return secret == null ? !isFromBrowser(request) : hasSecretOrSignature(request, secret);
     }
 
     /**
-     * Verifies the bound or the unbound signature. A peer's request yields false without a verification, which would
+     * Verifies the signature. A peer's request yields false without a verification, which would
      * log the request as rejected.
      */
     private boolean hasCoordinatorSignature(HttpServletRequest request) {
-        String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
-        boolean fromPeer = bound == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
-        return !fromPeer && keys.verify(bound, request.getHeader(Headers.COORDINATOR_SIGNATURE));
+        String signatures = request.getHeader(Headers.ENDPOINT_SIGNATURE);
+        boolean fromPeer = signatures == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
+        return !fromPeer && keys.verify(signatures);
     }
 
     /** Only browsers send Origin. A web page could otherwise reach an open endpoint on the loopback interface. */
@@ -84,17 +81,17 @@ public record EndpointAccess(
     }
 
     /**
-     * Checks the secret if the request has one, and otherwise the bound signature. A valid signature therefore does not
+     * Checks the secret if the request has one, and otherwise the signature. A valid signature therefore does not
      * make up for a wrong secret. By default, a coordinator omits the secret if it also grants access to the
      * coordinator, and a client with limited roles could obtain it by naming an endpoint of its own.
      */
-    private boolean hasSecretOrBoundSignature(HttpServletRequest request, RotatingSecret expected) {
+    private boolean hasSecretOrSignature(HttpServletRequest request, RotatingSecret expected) {
         BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
         if (offered != null) {
             return expected.accepts(offered);
         }
-        String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
-        return bound != null && keys.verify(bound, /* unbound= */ null);
+        String signatures = request.getHeader(Headers.ENDPOINT_SIGNATURE);
+        return signatures != null && keys.verify(signatures);
     }
 
     /** Describes the credentials that a rejected request lacked. */

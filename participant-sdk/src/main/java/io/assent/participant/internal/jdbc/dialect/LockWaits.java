@@ -1,7 +1,7 @@
 package io.assent.participant.internal.jdbc.dialect;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.resource.BranchResource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.jdbc.pool;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import java.util.concurrent.TimeUnit;

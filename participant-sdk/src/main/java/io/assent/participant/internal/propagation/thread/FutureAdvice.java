@@ -1,9 +1,9 @@
 package io.assent.participant.internal.propagation.thread;
 
-import io.assent.participant.CarriedTransaction;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.context.WriteWatch;
+import io.assent.participant.internal.state.CarriedTransaction;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Method;
 import org.aopalliance.intercept.MethodInvocation;

@@ -1,9 +1,9 @@
 package io.assent.participant.internal.propagation.thread;
 
-import io.assent.participant.CarriedTransaction;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.ThreadBinding;
 import io.assent.participant.internal.saga.SagaTask;
-import io.assent.participant.saga.SagaBinding;
+import io.assent.participant.internal.state.CarriedTransaction;
 import io.assent.participant.saga.SagaContext;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,7 @@ record Handoff(@Nullable SagaTask saga, @Nullable CarriedTransaction transaction
 
     /** Makes the current thread's calls belong to this task instead of any other, until the scope is closed. */
     SagaContext.Scope bind() {
-        SagaContext.Scope inSaga = SagaBinding.bind(saga == null ? null : saga.context());
+        SagaContext.Scope inSaga = ThreadBinding.SAGA.bind(saga == null ? null : saga.context())::run;
         TransactionContext.Scope inTransaction = CarriedTransaction.bind(transaction);
         return () -> {
             inTransaction.close();

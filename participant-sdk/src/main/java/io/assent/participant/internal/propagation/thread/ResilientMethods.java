@@ -1,9 +1,9 @@
 package io.assent.participant.internal.propagation.thread;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.context.LateCommitWarning;
+import io.assent.participant.internal.state.ContextState;
 import java.lang.reflect.Method;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;

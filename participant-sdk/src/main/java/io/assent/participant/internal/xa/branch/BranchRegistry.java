@@ -1,8 +1,8 @@
 package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.BranchResource;
-import io.assent.participant.Ledger;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;

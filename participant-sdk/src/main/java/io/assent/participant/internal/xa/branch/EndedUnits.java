@@ -1,6 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
-import io.assent.participant.CompletionCallbacks;
+import io.assent.participant.internal.state.CompletionCallbacks;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.ParticipantBranch;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.assent.participant.internal.xa.branch;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
-import io.assent.participant.Ledger;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.concurrent.Throttle;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupRequest;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
-import io.assent.participant.Ledger;
 import io.assent.participant.internal.concurrent.Throttle;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;
 import java.time.Duration;

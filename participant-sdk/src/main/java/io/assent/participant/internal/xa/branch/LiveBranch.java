@@ -2,8 +2,8 @@ package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.Deadline;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.LookupRequest;

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
-import io.assent.participant.BranchMember;
+import io.assent.participant.internal.state.BranchMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Vote;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
@@ -10,6 +9,7 @@ import io.assent.participant.internal.jdbc.pool.BranchSavepoint;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.internal.xa.inspection.ReadModifyWriteDetector;
 import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.protocol.TransactionId;

@@ -27,7 +27,7 @@ public record HeuristicsClient(Supplier<TextRequests> requests) implements Contr
         if (!FINAL_STATUSES.contains(reply.status())) {
             throw new CoordinatorUnavailableException(
                     "A coordinator responded with status " + reply.status()
-                            + ". It may run an earlier release, or the service may lack the role PARTICIPANT.",
+                            + ". It may run release 0.0.10, or the service may lack the role PARTICIPANT.",
                     null);
         }
     }

@@ -1,8 +1,8 @@
 package io.assent.participant.internal.xa.jpa;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.transaction.Synchronization;

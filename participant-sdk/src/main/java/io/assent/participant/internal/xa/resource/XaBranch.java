@@ -1,7 +1,6 @@
 package io.assent.participant.internal.xa.resource;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.dialect.BranchXid;
@@ -10,6 +9,7 @@ import io.assent.participant.internal.jdbc.pool.BorrowedSession;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.internal.xa.resource.XaDatabase.XaCall;
 import io.assent.protocol.Member;
 import io.assent.protocol.participant.BranchEvent.FactsRead;

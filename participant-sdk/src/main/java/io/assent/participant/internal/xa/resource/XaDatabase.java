@@ -1,8 +1,6 @@
 package io.assent.participant.internal.xa.resource;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.Deadline;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.facts.Dialect.Prepared;
@@ -10,6 +8,8 @@ import io.assent.participant.internal.jdbc.dialect.BranchXid;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.pool.BorrowedSession;
 import io.assent.participant.internal.jdbc.pool.XaPool;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.internal.xa.store.BranchRecordStore;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;

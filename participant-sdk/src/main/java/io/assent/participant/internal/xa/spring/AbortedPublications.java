@@ -1,8 +1,8 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.state.ContextState;
 import java.util.Collection;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;

@@ -1,9 +1,9 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.OptionalWork;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.branch.BranchRead;
 import io.assent.participant.internal.xa.branch.LiveBranch;
 import io.assent.protocol.participant.Work;

@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.BranchOutside;
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.MethodCache;
@@ -11,6 +10,7 @@ import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.participant.internal.xa.spring.Destination.Fact;
 import io.assent.participant.internal.xa.spring.Destination.Hook;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.ContextState;
 import java.util.Optional;
 import org.springframework.transaction.IllegalTransactionStateException;
 

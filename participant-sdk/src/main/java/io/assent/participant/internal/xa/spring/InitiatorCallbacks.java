@@ -1,9 +1,9 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.CompletionCallbacks;
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.ThreadTransaction;
+import io.assent.participant.internal.state.CompletionCallbacks;
+import io.assent.participant.internal.state.ContextState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,12 +1,12 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;

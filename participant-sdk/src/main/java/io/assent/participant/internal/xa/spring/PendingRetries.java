@@ -1,7 +1,7 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.ContextState;
 import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.resource.ResourceBranch;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;

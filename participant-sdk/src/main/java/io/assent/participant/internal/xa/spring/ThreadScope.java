@@ -1,8 +1,8 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.branch.BranchRead;
 import java.util.ArrayDeque;
 import java.util.Deque;

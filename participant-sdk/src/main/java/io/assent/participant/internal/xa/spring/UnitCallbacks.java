@@ -1,8 +1,8 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.WarnOnce;
+import io.assent.participant.internal.state.CompletionCallbacks;
 import io.assent.participant.internal.xa.inspection.ThreadAffinity;
 import java.util.ArrayList;
 import java.util.HashMap;

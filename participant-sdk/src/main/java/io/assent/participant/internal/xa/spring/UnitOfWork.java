@@ -1,10 +1,10 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.ContextState;
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.context.OptionalWork;
+import io.assent.participant.internal.resource.ResourceBranch;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.branch.CacheChanges;
 import io.assent.participant.internal.xa.branch.LiveBranch;
 import io.assent.participant.internal.xa.branch.Rejections;

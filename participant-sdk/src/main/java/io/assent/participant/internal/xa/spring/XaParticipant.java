@@ -1,10 +1,10 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.BranchMember;
 import io.assent.participant.BranchRefusedException;
-import io.assent.participant.ContextState;
-import io.assent.participant.LiveMember;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LiveMember;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRead;
 import io.assent.participant.internal.xa.branch.BranchRegistry;

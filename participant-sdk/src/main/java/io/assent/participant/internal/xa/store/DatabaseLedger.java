@@ -1,11 +1,11 @@
 package io.assent.participant.internal.xa.store;
 
-import io.assent.participant.Ledger;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -58,7 +58,6 @@ class BatchSenderTest {
 
     private HttpServer server;
     private volatile CompletableFuture<Boolean> mayRespond = CompletableFuture.completedFuture(true);
-    private volatile boolean rejectsEnlistments;
     private volatile BatchResponder responder = BatchSenderTest::respondToAll;
 
     /** Writes the body of a batch response, after its headers have been sent. */
@@ -97,11 +96,6 @@ class BatchSenderTest {
                 JSON.readValue(exchange.getRequestBody(), BatchRequest.class).requests();
         batches.add(items.size());
         mayRespond.join();
-        if (rejectsEnlistments && items.stream().anyMatch(item -> item.enlist() != null)) {
-            exchange.sendResponseHeaders(400, -1);
-            exchange.close();
-            return;
-        }
         exchange.sendResponseHeaders(200, 0);
         try (exchange;
                 OutputStream out = exchange.getResponseBody()) {
@@ -119,7 +113,7 @@ class BatchSenderTest {
             writeLine(
                     out,
                     new BatchAnswer(
-                            i, 201, null, null, view(items.get(i).begin().name()), null));
+                            i, 201, null, null, view(items.get(i).begin().name()), null, null, null));
         }
     }
 
@@ -243,19 +237,6 @@ class BatchSenderTest {
     }
 
     @Test
-    void earlierCoordinatorReceivesEnlistmentsIndividuallyAndOtherRequestsInBatches() {
-        rejectsEnlistments = true;
-        assertThat(sendMany(this::enlist).stream().map(CompletableFuture::join)).isEqualTo(names());
-        batches.clear();
-
-        assertThat(sendMany(this::enlist).stream().map(CompletableFuture::join)).isEqualTo(names());
-        assertThat(batches).isEmpty();
-
-        assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
-        assertThat(batches).isNotEmpty();
-    }
-
-    @Test
     void slowResponseDoesNotDelayOtherResponsesInTheBatch() {
         CountDownLatch others = new CountDownLatch(CALLERS / 2);
         responder = (items, out) -> {
@@ -266,7 +247,7 @@ class BatchSenderTest {
                 writeLine(
                         out,
                         new BatchAnswer(
-                                i, 201, null, null, view(items.get(i).begin().name()), null));
+                                i, 201, null, null, view(items.get(i).begin().name()), null, null, null));
             }
             others.await(); // Opens only after the fast requests have received their responses.
             for (int i = 0; i < items.size(); i++) {
@@ -279,6 +260,8 @@ class BatchSenderTest {
                                     null,
                                     null,
                                     view(items.get(i).begin().name()),
+                                    null,
+                                    null,
                                     null));
                 }
             }
@@ -327,7 +310,7 @@ class BatchSenderTest {
                 ProblemType type = i % 2 == 0 ? ProblemType.INVALID_REQUEST : ProblemType.OVERLOADED;
                 ProblemView problem = new ProblemView(
                         type.urn(), type.title(), type.status(), "why", null, null, null, null, null, null);
-                writeLine(out, new BatchAnswer(i, type.status(), "2", null, null, problem));
+                writeLine(out, new BatchAnswer(i, type.status(), "2", null, null, problem, null, null));
             }
         };
         List<CompletableFuture<String>> all = beginMany();

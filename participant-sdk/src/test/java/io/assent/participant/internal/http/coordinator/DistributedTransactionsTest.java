@@ -8,18 +8,17 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.tomakehurst.wiremock.http.Fault;
-import io.assent.participant.AnswerPath;
-import io.assent.participant.BranchMember;
-import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorUnavailableException;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.OutcomeUnknownException;
-import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.Propagation;
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.LocalBranches;
+import io.assent.participant.internal.state.ReceivedCall;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
@@ -215,8 +214,8 @@ class DistributedTransactionsTest extends InitiatorFixture {
         @Test
         void joinsTheTransactionOfAnIncomingRequestWithoutCompletingIt() {
             bankA.respondWithBranches(A + ";calls=1");
-            TransactionContext received = ContextState.received(new ReceivedCall(
-                    TRANSACTION, Protocol.TWO_PHASE, TIMEOUT, false, List.of(), Set.of(), AnswerPath.UNTOLD));
+            TransactionContext received = ContextState.received(
+                    new ReceivedCall(TRANSACTION, Protocol.TWO_PHASE, TIMEOUT, false, List.of(), Set.of()));
             TransactionContext.Scope bound = received.bind();
             try {
                 template().execute(transaction -> call(bankA));

@@ -1,13 +1,13 @@
 package io.assent.participant.internal.http.coordinator;
 
-import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
+import io.assent.participant.internal.initiator.DistributedTransactions;
 import io.assent.participant.internal.propagation.PropagationInterceptor;
 import io.assent.participant.internal.propagation.Propagator;
+import io.assent.participant.internal.state.LocalBranches;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -69,7 +69,7 @@ public abstract class InitiatorFixture {
     }
 
     DistributedTransactionTemplate template(LocalBranches local) {
-        return new DistributedTransactionTemplate(new DistributedTransactions(client, local, TIMEOUT, "shop"));
+        return new DistributedTransactions(client, local, TIMEOUT, "shop").template();
     }
 
     public String call(StubService service) {

@@ -73,7 +73,6 @@ class InlineCommitTest {
 
     private enum Coordinator {
         CURRENT,
-        OLD,
         FOLLOWER,
         CRASHING,
         BEHIND_A_BUFFER
@@ -110,7 +109,7 @@ class InlineCommitTest {
             BatchRequest batch = WireJson.MAPPER.readValue(exchange.getRequestBody(), BatchRequest.class);
             events.add((batch.requests().isEmpty() ? "" : "commit") + (batch.acknowledgements() == null ? "" : "+ack"));
             batch.requests().forEach(item -> offers.add(item.local()));
-            exchange.sendResponseHeaders(coordinator == Coordinator.OLD ? 400 : 200, 0);
+            exchange.sendResponseHeaders(200, 0);
             if (!batch.requests().isEmpty()) {
                 writeLines(exchange);
             }
@@ -127,7 +126,6 @@ class InlineCommitTest {
             case FOLLOWER -> write(exchange, FINAL);
             case CRASHING -> write(exchange, INTERIM);
             case BEHIND_A_BUFFER -> write(exchange, INTERIM + FINAL);
-            case OLD -> {}
         }
     }
 
@@ -203,15 +201,6 @@ class InlineCommitTest {
         assertThat(events).contains("inline");
         assertThat(output.getAll().contains("may appear later: transaction=t participant=own"))
                 .isEqualTo(fails);
-    }
-
-    @Test
-    void olderCoordinatorReceivesOrdinaryRequestsAfterOneRejection() {
-        coordinator = Coordinator.OLD;
-        commit();
-        commit();
-
-        assertThat(events).containsExactly("commit", "plain", "plain");
     }
 
     @Test

@@ -15,11 +15,11 @@ import com.github.tomakehurst.wiremock.http.Fault;
 import com.github.tomakehurst.wiremock.http.RequestMethod;
 import com.github.tomakehurst.wiremock.stubbing.Scenario;
 import com.github.tomakehurst.wiremock.stubbing.ServeEvent;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAlreadyCommittedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.util.List;
@@ -34,12 +34,12 @@ class KeyedBeginTest {
     private static final StubCoordinator COORDINATOR = new StubCoordinator();
 
     private final AtomicInteger runs = new AtomicInteger();
-    private final DistributedTransactionTemplate template = new DistributedTransactionTemplate(
-                    new DistributedTransactions(
-                            InitiatorFixture.client(List.of(COORDINATOR.url())),
-                            LocalBranches.NONE,
-                            InitiatorFixture.TIMEOUT,
-                            "shop"))
+    private final DistributedTransactionTemplate template = new DistributedTransactions(
+                    InitiatorFixture.client(List.of(COORDINATOR.url())),
+                    LocalBranches.NONE,
+                    InitiatorFixture.TIMEOUT,
+                    "shop")
+            .template()
             .withIdempotencyKey("order-7");
 
     @BeforeEach

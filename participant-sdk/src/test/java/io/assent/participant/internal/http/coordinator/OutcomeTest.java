@@ -154,7 +154,9 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         @Test
         void abortedResponseThrowsWithTheReasonAndTheBranch() {
             coordinator.onCommit(problem(
-                    ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-b", "no such account"), null));
+                    ProblemType.TRANSACTION_ABORTED,
+                    new ReasonView("VOTE_NO", "bank-b", "no such account", null),
+                    null));
 
             assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))
                     .isInstanceOf(UnexpectedRollbackException.class)
@@ -168,7 +170,7 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         @Test
         void abortedResponseWithAnUnknownReasonCodeStillThrowsAborted() {
             coordinator.onCommit(
-                    problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("SUNSPOTS", null, null), null));
+                    problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("SUNSPOTS", null, null, null), null));
 
             assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))
                     .isInstanceOf(TransactionAbortedException.class)

@@ -3,10 +3,10 @@ package io.assent.participant.internal.http.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.BranchMember;
-import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.state.BranchMember;
+import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;

@@ -23,12 +23,11 @@ import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockHttpServletRequest;
 
 /**
- * Tests how a participant authenticates coordinators and peers. A bound signature covers the endpoint URL as well as
+ * Tests how a participant authenticates coordinators and peers. A signature covers the endpoint URL as well as
  * the participant ID.
  */
 class CoordinatorKeysTest {
@@ -59,19 +58,15 @@ class CoordinatorKeysTest {
     }
 
     private void publishKey(KeyPair known) {
-        publishKey(known, null);
-    }
-
-    private void publishKey(KeyPair known, @Nullable Boolean bindsEndpoint) {
         String text = Base64.getEncoder().encodeToString(known.getPublic().getEncoded());
         when(coordinators.keys(any()))
                 .thenReturn(new KeysView(
-                        List.of(new KeysView.Key(ID, "n1", CoordinatorSignature.ALGORITHM, text, bindsEndpoint)),
-                        List.of()));
+                        List.of(new KeysView.Key(ID, "n1", CoordinatorSignature.ALGORITHM, text, true)), List.of()));
     }
 
     private String sign(KeyPair by, String participant, long until) {
-        return CoordinatorSignature.of(by.getPrivate(), ID, participant, until).toString();
+        return CoordinatorSignature.of(by.getPrivate(), ID, participant, OWN, until)
+                .toString();
     }
 
     @Test
@@ -79,10 +74,9 @@ class CoordinatorKeysTest {
         publishKey(pair);
         String signature = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.verify(null, signature)).isTrue();
-        assertThat(keys.verify(null, signature)).isTrue();
-        assertThat(keys.verify(null, sign(pair, "other", NOW + 10) + " " + signature))
-                .isTrue();
+        assertThat(keys.verify(signature)).isTrue();
+        assertThat(keys.verify(signature)).isTrue();
+        assertThat(keys.verify(sign(pair, "other", NOW + 10) + " " + signature)).isTrue();
         verify(coordinators, times(1)).keys(any());
     }
 
@@ -91,8 +85,8 @@ class CoordinatorKeysTest {
     void rejectsASignatureForAnotherParticipant() {
         publishKey(pair);
 
-        assertThat(keys.verify(null, sign(pair, "bank-b", NOW + 10))).isFalse();
-        assertThat(keys.verify(null, sign(pair, "bank-a 1", NOW + 10))).isFalse();
+        assertThat(keys.verify(sign(pair, "bank-b", NOW + 10))).isFalse();
+        assertThat(keys.verify(sign(pair, "bank-a 1", NOW + 10))).isFalse();
     }
 
     @Test
@@ -100,22 +94,22 @@ class CoordinatorKeysTest {
         publishKey(pair);
         String good = sign(pair, "bank-a", NOW + 10);
 
-        assertThat(keys.verify(null, sign(newPair(), "bank-a", NOW + 10))).isFalse();
-        assertThat(keys.verify(null, sign(pair, "bank-a", NOW - 1))).isFalse();
-        assertThat(keys.verify(null, good.replace("." + (NOW + 10), "." + (NOW + 99))))
+        assertThat(keys.verify(sign(newPair(), "bank-a", NOW + 10))).isFalse();
+        assertThat(keys.verify(sign(pair, "bank-a", NOW - 1))).isFalse();
+        assertThat(keys.verify(good.replace("." + (NOW + 10), "." + (NOW + 99))))
                 .isFalse();
-        assertThat(keys.verify(null, null)).isFalse();
-        assertThat(keys.verify(null, "")).isFalse();
-        assertThat(keys.verify(null, "Bearer x")).isFalse();
-        assertThat(keys.verify(null, good)).isTrue();
+        assertThat(keys.verify(null)).isFalse();
+        assertThat(keys.verify("")).isFalse();
+        assertThat(keys.verify("Bearer x")).isFalse();
+        assertThat(keys.verify(good)).isTrue();
     }
 
     @Test
     void rejectsSignaturesWithoutRefetchingRightAfterAFailedKeyFetch() {
         when(coordinators.keys(any())).thenThrow(new CoordinatorUnavailableException("none", null));
 
-        assertThat(keys.verify(null, sign(pair, "bank-a", NOW + 10))).isFalse();
-        assertThat(keys.verify(null, sign(pair, "bank-a", NOW + 11))).isFalse();
+        assertThat(keys.verify(sign(pair, "bank-a", NOW + 10))).isFalse();
+        assertThat(keys.verify(sign(pair, "bank-a", NOW + 11))).isFalse();
         verify(coordinators, times(1)).keys(any());
     }
 
@@ -126,33 +120,11 @@ class CoordinatorKeysTest {
 
     @Test
     void endpointBoundSignatureIsValidOnlyForTheUrlsOfThisInstance() {
-        publishKey(pair, true);
+        publishKey(pair);
 
-        assertThat(keys.verify(signFor(OWN), null)).isTrue();
-        assertThat(keys.verify(signFor(FALLBACK), null)).isTrue();
-        assertThat(keys.verify(signFor(SHOP), null)).isFalse();
-    }
-
-    @Test
-    void rejectsAnUnboundSignatureIfTheKeyAdvertisesEndpointBinding() {
-        publishKey(pair, true);
-        String unbound = sign(pair, "bank-a", NOW + 10);
-
-        assertThat(keys.verify(null, unbound)).isFalse();
-        assertThat(keys.verify(unbound, null)).isFalse();
-        assertThat(keys.verify(signFor(SHOP), unbound)).isFalse();
-    }
-
-    /** During a rolling upgrade, an old node relays the keys of new nodes without the flag. */
-    @Test
-    void rejectsUnboundSignaturesAfterAnEndpointBoundSignatureOfTheSameKey() {
-        publishKey(pair, null);
-        String unbound = sign(pair, "bank-a", NOW + 10);
-        assertThat(keys.verify(null, unbound)).isTrue();
-
-        assertThat(keys.verify(signFor(OWN), unbound)).isTrue();
-
-        assertThat(keys.verify(null, unbound)).isFalse();
+        assertThat(keys.verify(signFor(OWN))).isTrue();
+        assertThat(keys.verify(signFor(FALLBACK))).isTrue();
+        assertThat(keys.verify(signFor(SHOP))).isFalse();
     }
 
     private static EndpointAccess.Sender identify(EndpointAccess access, Map<String, String> headers) {
@@ -163,11 +135,9 @@ class CoordinatorKeysTest {
 
     @Test
     void endpointBoundSignatureAuthenticatesACoordinatorThatSendsNoSecret() {
-        publishKey(pair, null);
+        publishKey(pair);
         EndpointAccess access = new EndpointAccess(RotatingSecret.fixed("secret", SECRET), keys, false, null, false);
 
-        assertThat(identify(access, Map.of(Headers.COORDINATOR_SIGNATURE, sign(pair, "bank-a", NOW + 10))))
-                .isEqualTo(EndpointAccess.Sender.UNKNOWN);
         assertThat(identify(access, Map.of(Headers.ENDPOINT_SIGNATURE, signFor(OWN))))
                 .isEqualTo(EndpointAccess.Sender.COORDINATOR);
         assertThat(identify(access, Map.of(Headers.ENDPOINT_SIGNATURE, signFor(OWN), "Authorization", "Bearer wrong")))

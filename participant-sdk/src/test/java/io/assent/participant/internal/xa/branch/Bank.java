@@ -1,8 +1,8 @@
 package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.Applications;
-import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.BranchMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import java.io.IOException;
@@ -146,7 +146,7 @@ final class Bank implements AutoCloseable {
 
         List<BranchMember> members() {
             List<String> lines = http.headers().allValues("Assent-Branch");
-            return lines.isEmpty() ? List.of() : BranchField.read(lines);
+            return lines.isEmpty() ? List.of() : BranchField.readAnswer(lines).members();
         }
 
         Member member() {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Watchdog;
-import io.assent.participant.BranchField;
+import io.assent.participant.internal.state.BranchField;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import java.io.BufferedReader;
@@ -101,7 +101,8 @@ final class BankProcess implements AutoCloseable {
     }
 
     static Member member(HttpResponse<String> response) {
-        return BranchField.read(response.headers().allValues("Assent-Branch"))
+        return BranchField.readAnswer(response.headers().allValues("Assent-Branch"))
+                .members()
                 .getFirst()
                 .member();
     }

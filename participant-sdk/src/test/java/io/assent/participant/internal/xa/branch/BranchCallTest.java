@@ -7,8 +7,8 @@ import static io.assent.participant.internal.xa.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.BranchField;
-import io.assent.participant.LiveMember;
+import io.assent.participant.internal.state.BranchField;
+import io.assent.participant.internal.state.LiveMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;

@@ -4,10 +4,10 @@ import static io.assent.participant.internal.xa.branch.RecoveryShutdownTest.stub
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
-import io.assent.participant.Ledger;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.participant.Notice;

@@ -5,10 +5,10 @@ import static io.assent.participant.internal.xa.branch.FakeCoordinator.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.ContextState;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;

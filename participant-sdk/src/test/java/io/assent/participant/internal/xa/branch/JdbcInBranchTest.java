@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
-import io.assent.participant.BranchResource;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;

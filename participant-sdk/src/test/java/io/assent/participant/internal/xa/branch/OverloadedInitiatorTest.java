@@ -3,10 +3,10 @@ package io.assent.participant.internal.xa.branch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.internal.jdbc.pool.BorrowedSession;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaPool;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.xa.resource.XaDatabase;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.protocol.SystemTest;

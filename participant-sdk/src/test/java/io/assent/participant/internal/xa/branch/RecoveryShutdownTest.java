@@ -3,10 +3,10 @@ package io.assent.participant.internal.xa.branch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
-import io.assent.participant.Ledger;
+import io.assent.participant.internal.resource.BranchResource;
+import io.assent.participant.internal.resource.Ledger;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Set;

@@ -63,7 +63,7 @@ class ThreePhaseBankTest {
 
         @Bean
         CoordinatorClient coordinators(InitiatorProperties properties) {
-            return new ShortLookupCoordinatorClient(properties);
+            return ShortLookupCoordinatorClient.of(properties);
         }
     }
 

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.initiator.Propagation;
-import io.assent.participant.initiator.TransactionSettings;
+import io.assent.participant.internal.initiator.DistributedTransactions;
+import io.assent.participant.internal.initiator.TransactionSettings;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;

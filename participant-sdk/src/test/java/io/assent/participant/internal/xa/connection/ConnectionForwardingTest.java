@@ -3,10 +3,10 @@ package io.assent.participant.internal.xa.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.sql.InterceptedConnection;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
+import io.assent.participant.internal.resource.ResourceBranch;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.ResourceBranch;
-import io.assent.participant.ResourceBranch.Opening;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.resource.ResourceBranch;
+import io.assent.participant.internal.resource.ResourceBranch.Opening;
 import io.assent.participant.internal.xa.store.DatabaseLedger;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.IncarnationKey;

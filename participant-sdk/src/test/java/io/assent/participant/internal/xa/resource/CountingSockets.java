@@ -2,7 +2,7 @@ package io.assent.participant.internal.xa.resource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.io.Closeable;
 import java.io.FilterInputStream;

@@ -3,7 +3,7 @@ package io.assent.participant.internal.xa.resource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;

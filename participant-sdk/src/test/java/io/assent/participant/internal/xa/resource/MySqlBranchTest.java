@@ -2,8 +2,8 @@ package io.assent.participant.internal.xa.resource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
 import java.sql.SQLException;

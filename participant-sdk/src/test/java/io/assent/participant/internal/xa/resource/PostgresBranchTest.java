@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.DialectSelector;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
+import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.internal.xa.store.DatabaseLedger;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;

@@ -1,10 +1,10 @@
 package io.assent.participant.internal.jdbc.dialect.mysql;
 
-import io.assent.participant.BranchResource;
 import io.assent.participant.internal.jdbc.dialect.BlockedSession;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.LockWaits;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.resource.BranchResource;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
