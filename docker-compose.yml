@@ -24,6 +24,8 @@ x-readiness: &readiness
 # The services that are built have no "image", because Compose would first try to pull that name from a registry.
 x-coordinator: &coordinator
   build: .
+  # The files in existing volumes belong to root. Elsewhere, keep the image's own user.
+  user: root
   restart: on-failure
   stop_grace_period: 40s
   healthcheck: *readiness

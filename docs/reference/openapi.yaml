@@ -2111,7 +2111,7 @@ paths:
           \ long, or has a malformed ID."
         pause-refused: "An earlier commit did not finish within the limit, the request\
           \ did not get its turn, a new leader has not yet settled earlier `PAXOS_COMMIT`\
-          \ transactions, or a group's leader runs a release without commit pauses."
+          \ transactions."
   /v1/outcomes/lookup:
     post:
       tags:
@@ -6795,8 +6795,8 @@ components:
           type:
           - boolean
           - "null"
-          description: "true if the coordinator sends signatures that are bound to\
-            \ the endpoint, in which case a participant must reject its unbound ones"
+          description: "always true, because every signature covers the URL of its\
+            \ endpoint"
       required:
       - algorithm
       - id

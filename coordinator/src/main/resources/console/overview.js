@@ -18,7 +18,6 @@ import { renderTransactionTable } from "./transaction-table.js";
 const SEARCH_LIMIT = 500;
 const ROWS_PER_CAUSE = 3;
 const SAGA_LIMIT = 50;
-const SAGA_CLUSTER_VERSION = 3;
 const LEADER_TIMEOUT_MILLIS = 2_000;
 const HEALTHY = "The cluster is healthy";
 
@@ -96,7 +95,7 @@ export function render(data, cluster, route, staleSince) {
     renderGroupNotices(cluster),
     renderMissingData(data),
     renderActionsNotice(data.actions),
-    renderSagasNotice(data.sagas, cluster),
+    renderSagasNotice(data.sagas),
     causes.map(cause => renderCause(cause, data.next)),
     renderActivity(data.activity),
   ];
@@ -112,7 +111,7 @@ export function getTitle(data, cluster) {
     return formatTroubled(data);
   }
   const hasFailure = cluster.failure || data.participants.failure || data.actions.failure || data.contradictions.failure;
-  if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas, cluster)) {
+  if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas)) {
     return "No problems found, but the data may be incomplete";
   }
   const unhealthy = [
@@ -152,11 +151,8 @@ function formatTroubled({ transactions, next, sagas: { sagas = [], next: nextSag
   return `${subject[0].toUpperCase()}${subject.slice(1)} ${verb} attention`;
 }
 
-/** Returns why sagas may be missing, if they may. A cluster of an earlier version has none. */
-function findSagasGap({ failure, missingGroups = [] }, { version }) {
-  if ((version ?? SAGA_CLUSTER_VERSION) < SAGA_CLUSTER_VERSION) {
-    return null;
-  }
+/** Returns why sagas may be missing, if they may. */
+function findSagasGap({ failure, missingGroups = [] }) {
   return missingGroups.length > 0 ? `No leader responded for group ${missingGroups.join(", ")}.` : (failure ?? null);
 }
 
@@ -207,8 +203,8 @@ function renderActionsNotice({ reports = [], failure }) {
   );
 }
 
-function renderSagasNotice(result, cluster) {
-  const gap = findSagasGap(result, cluster);
+function renderSagasNotice(result) {
+  const gap = findSagasGap(result);
   const link = h("a", { href: "#/sagas?attention=ANY" }, "Show the sagas");
   return [
     hasTroubledSagas(result) &&

@@ -102,7 +102,6 @@ class ClusterChangeTest {
     void lead() {
         OTHER.resetAll();
         group.setLeadership(new Log.Leadership(FakeGroup.TERM, "n1", true));
-        group.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), FakeGroup.TERM);
     }
 
     @Test
@@ -145,15 +144,15 @@ class ClusterChangeTest {
     }
 
     @Test
-    void atVersionThreeAddsOnlyANodeThatHasPersistedIt() {
-        group.apply(new LogRecord.Version(ClusterVersion.SAGAS), FakeGroup.TERM);
+    void atAVersionAboveTheMinimumAddsOnlyANodeThatHasPersistedIt() {
+        group.apply(new LogRecord.Version(ClusterVersion.MINIMUM + 1), FakeGroup.TERM);
         otherHosts();
-        otherPersists(ClusterVersion.MEMBERSHIP);
+        otherPersists(ClusterVersion.MINIMUM);
 
-        assertThat(detailOf(register())).contains("The cluster has version 3, which node n2 has not persisted");
+        assertThat(detailOf(register())).contains("The cluster has version 5, which node n2 has not persisted");
         assertThat(states(layoutIn(api.get(LAYOUT)))).containsExactly("ACTIVE");
 
-        otherPersists(ClusterVersion.SAGAS);
+        otherPersists(ClusterVersion.MINIMUM + 1);
         register().expect(202);
         api.post(NODES + "/n2/drain", "").expect(202);
         api.delete(NODES + "/n2").expect(202);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.coordinator.cluster.version.InMemoryVersion;
 import io.assent.protocol.api.ProblemType;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,34 +33,33 @@ class ClusterVersionTest {
 
     @AfterEach
     void reset() {
-        stored.reset(0);
+        stored.reset(4);
     }
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void raisingTheVersionIsIdempotentAndAudited(CapturedOutput output) {
-        api.patch(CLUSTER, "{'version':1}").expect(202);
-        api.patch(CLUSTER, "{'version':1}").expect(202);
+    void requestingTheCurrentVersionSucceedsAndIsAudited(CapturedOutput output) {
+        api.patch(CLUSTER, "{'version':4}").expect(202);
 
-        assertThat(stored.get()).isOne();
-        assertThat(output).contains("An operator requests a cluster version: version=1 caller=");
+        assertThat(output).contains("An operator requests a cluster version: version=4 caller=");
     }
 
     @Test
-    void clusterStatusKeepsTheOldVersionWhileTheNewOneIsOnlyPersistedOnTheNode() {
-        stored.reset(1);
-
+    void clusterStatusAndMetricsShowTheVersions() {
         Api.Reply cluster = api.get(CLUSTER).expect(200);
 
-        assertThat(cluster.text("/version")).isEqualTo("0");
-        assertThat(cluster.text("/groups/0/version")).isEqualTo("0");
-        assertThat(cluster.text("/nodes/0/supportedClusterVersion")).isEqualTo("4");
-        assertThat(cluster.text("/nodes/0/persistedClusterVersion")).isEqualTo("1");
+        assertThat(List.of(
+                        "/version",
+                        "/groups/0/version",
+                        "/nodes/0/supportedClusterVersion",
+                        "/nodes/0/persistedClusterVersion"))
+                .map(cluster::text)
+                .containsOnly("4");
         assertThat(meters.get("assent.cluster.version")
                         .tag("group", "0")
                         .gauge()
                         .value())
-                .isZero();
+                .isEqualTo(4);
         assertThat(meters.get("assent.cluster.version.supported").gauge().value())
                 .isEqualTo(4);
     }
@@ -70,31 +70,12 @@ class ClusterVersionTest {
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
                 .contains("node n1 supports only version 4");
-        assertThat(stored.get()).isZero();
-
-        stored.reset(1);
-        assertThat(api.patch(CLUSTER, "{'version':0}")
+        api.post(CLUSTER + "/plan", "{'version':5}").expect(ProblemType.CLUSTER_CONFLICT);
+        assertThat(api.patch(CLUSTER, "{'version':3}")
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
                 .contains("cannot be lowered");
-    }
-
-    @Test
-    void rejectsAddingGroupsBelowClusterVersionTwo() {
-        assertThat(api.patch(CLUSTER, "{'groups':2}")
-                        .expect(ProblemType.CLUSTER_CONFLICT)
-                        .text("/detail"))
-                .contains("requires version 2");
-        assertThat(api.get(CLUSTER + "/layout").expect(200).text("/epoch")).isEqualTo("0");
-    }
-
-    @Test
-    void planOfAVersionPersistsNothing() {
-        assertThat(api.post(CLUSTER + "/plan", "{'version':2}").expect(200).text("/steps/0/description"))
-                .isEqualTo("Raise the cluster version from 0 to 2");
-        api.post(CLUSTER + "/plan", "{'version':5}").expect(ProblemType.CLUSTER_CONFLICT);
-
-        assertThat(stored.get()).isZero();
+        assertThat(stored.get()).isEqualTo(4);
     }
 
     @Test
@@ -104,39 +85,39 @@ class ClusterVersionTest {
             api.post(NODE, body).expect(ProblemType.INVALID_REQUEST);
         }
 
-        assertThat(stored.get()).isZero();
+        assertThat(stored.get()).isEqualTo(4);
     }
 
     @Test
     void returnsNotReadyIfTheVersionCannotBePersisted() {
+        stored.reset(3);
         stored.failWrites(true);
 
-        api.patch(CLUSTER, "{'version':1}").expect(ProblemType.NOT_READY);
-        api.post(NODE, "{'version':1}").expect(ProblemType.NOT_READY);
+        api.post(NODE, "{'version':4}").expect(ProblemType.NOT_READY);
     }
 
     @Test
     void persistsAVersionRequestedByAnotherNodeOnlyIfItIsSupported() {
+        stored.reset(3);
         assertThat(api.post(NODE, "{'version':5}").expect(200).text("/persisted"))
-                .isEqualTo("0");
+                .isEqualTo("3");
 
-        assertThat(api.post(NODE, "{'version':1}").expect(200).response().body())
-                .isEqualTo("{\"node\":\"n1\",\"supported\":4,\"persisted\":1,\"newCluster\":false}");
+        assertThat(api.post(NODE, "{'version':4}").expect(200).response().body())
+                .isEqualTo("{\"node\":\"n1\",\"supported\":4,\"persisted\":4,\"newCluster\":false}");
     }
 
     @Test
     void admitsOnlyAReplicaThatHasPersistedTheVersion() {
         String join = "{'group':0,'node':'n1','replica':'n1~0123456789'}";
         group.log().setMembers(null, "n1");
-        stored.reset(1);
 
-        Api.Reply earlierRelease = api.post("/v1/cluster/members", join).expect(200);
+        Api.Reply unversioned = api.post("/v1/cluster/members", join).expect(200);
 
-        assertThat(earlierRelease.text("/obstacle")).contains("the cluster has version 1");
-        assertThat(earlierRelease.text("/version")).isEqualTo("1");
+        assertThat(unversioned.text("/obstacle")).contains("the cluster has version 4");
+        assertThat(unversioned.text("/version")).isEqualTo("4");
         assertThat(group.log().membershipRequests()).isEmpty();
 
-        api.post("/v1/cluster/members?version=1", join).expect(200);
+        api.post("/v1/cluster/members?version=4", join).expect(200);
 
         assertThat(group.log().membershipRequests()).containsExactly("n1 n1~0123456789");
     }

@@ -14,6 +14,7 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
@@ -95,6 +96,7 @@ final class FakeGroup implements Group {
     private static GroupState founded() {
         GroupState founded = new GroupState(0);
         founded.apply(new LogRecord.Founded(INCARNATION, KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))), 1);
+        founded.apply(new LogRecord.Version(ClusterVersion.MINIMUM), 1);
         return founded;
     }
 

@@ -11,8 +11,6 @@ import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.cluster.Placement;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
-import io.assent.protocol.state.ClusterVersion;
-import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -72,23 +70,12 @@ class SagaAccessTest {
     }
 
     private String start() {
-        group.state().apply(new LogRecord.Version(ClusterVersion.SAGAS), FakeGroup.TERM);
         return lra.start("");
     }
 
     private void awaitState(String saga, String state) {
         await().atMost(Lra.TIMEOUT)
                 .until(() -> lra.status(saga).response().body().equals(state));
-    }
-
-    @Test
-    void startBelowClusterVersionThreeIsRejectedWithTheRemedy() {
-        group.state().apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), FakeGroup.TERM);
-
-        assertThat(api.post(Lra.BASE + "/start", "")
-                        .expect(ProblemType.CLUSTER_CONFLICT)
-                        .text("/detail"))
-                .contains("sagas require version 3", "PATCH /v1/cluster");
     }
 
     @Test

@@ -51,7 +51,7 @@ final class SagaFiller {
         await().atMost(Lra.TIMEOUT)
                 .until(() -> group.isLedHere()
                         && group.state().founded() != null
-                        && group.state().version() >= ClusterVersion.SAGAS);
+                        && group.state().version() >= ClusterVersion.MINIMUM);
         fill(group, Integer.parseInt(arguments[0]), arguments[1]);
     }
 

@@ -26,7 +26,7 @@ public class WorkOutsideBranchException extends NestedRuntimeException {
                         .map(id -> " (transaction " + id + ")")
                         .orElse(""));
         if (TransactionContext.current() instanceof IncomingCall.Owner context) {
- context.incoming().recordRejection(message);
-}
+            context.incoming().recordRejection(message);
+        }
     }
 }

@@ -19,7 +19,6 @@ import java.util.function.Supplier;
 record StuckWork(ApiClient client) {
 
     private static final String QUERY = "?attention=ANY&limit=500";
-    private static final int SAGA_CLUSTER_VERSION = 3;
 
     List<String> find(StatusReport cluster) {
         List<String> findings = new ArrayList<>(check("Contradictions", this::contradictions));
@@ -29,9 +28,7 @@ record StuckWork(ApiClient client) {
             return List.copyOf(findings);
         }
         findings.addAll(check("Transactions", this::transactions));
-        if (cluster.version() == null || cluster.version() >= SAGA_CLUSTER_VERSION) {
-            findings.addAll(check("Sagas", this::sagas));
-        }
+        findings.addAll(check("Sagas", this::sagas));
         return List.copyOf(findings);
     }
 

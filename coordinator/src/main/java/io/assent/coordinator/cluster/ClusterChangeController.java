@@ -47,8 +47,7 @@ final class ClusterChangeController {
     }
 
     /**
-     * Describes a change without making it. This is a route of its own because earlier releases ignore unknown
-     * parameters, and would execute a change that a parameter marks as a dry run.
+     * Describes a change without making it.
      */
     @PostMapping(ApiPaths.CLUSTER_PLAN)
     ResponseEntity<?> plan(@RequestBody(required = false) @Nullable PlanRequest body, HttpServletRequest request) {

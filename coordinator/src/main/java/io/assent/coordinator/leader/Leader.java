@@ -11,6 +11,7 @@ import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
@@ -86,6 +87,9 @@ final class Leader {
         contradictions = new ContradictionRecorder(context, table, pipeline, outbox);
         if (state().founded() == null) {
             initializeGroup();
+        }
+        if (state().version() < ClusterVersion.MINIMUM) {
+            pipeline.add(new LogRecord.Version(ClusterVersion.MINIMUM));
         }
     }
 
@@ -343,12 +347,14 @@ final class Leader {
                 driver.recover(settle.id());
                 settle.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
             }
+            case Request.Enlist early
+            when !state().isReady() -> early.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
             case Request.OfTransaction ofTransaction -> handle(ofTransaction);
         }
     }
 
     private void write(Request.Write request) {
-        if (request.term() != table.term()) {
+        if (request.term() != table.term() || !state().isReady()) {
             request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else if (!request.newWork() || !rejectIfOverloaded(request)) {
             pipeline.add(request.record(), request.response());
@@ -361,7 +367,7 @@ final class Leader {
         }
         Group.Begin begin = request.begin();
         LogRecord.Founded founded = state().founded();
-        if (founded == null) {
+        if (founded == null || !state().isReady()) {
             request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
             return;
         }
@@ -392,7 +398,6 @@ final class Leader {
         Origin origin = new Origin(
                 id,
                 table.term(),
-                state().version(),
                 context.settings().intent(),
                 now,
                 now + begin.timeoutMillis(),

@@ -3,7 +3,6 @@ package io.assent.coordinator.leader;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ClusterNode;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.util.Collections;
@@ -103,10 +102,10 @@ public interface Log {
 
     /**
      * Returns whether the group still depends on acceptors that included a lost replica of this node. It would not survive
-     * the loss of another node's data yet. At cluster version 0 that lasts for the retention period, and is not reported.
+     * the loss of another node's data yet.
      */
     default boolean awaitsAcceptorReplacement() {
-        return state().version() >= ClusterVersion.RETENTION
+        return state().isReady()
                 && state().acceptors().above(state().floor()).values().stream().anyMatch(this::canRetireLostAcceptor);
     }
 

@@ -12,9 +12,6 @@ public interface StoredVersion {
     /** Returns the persisted version, or {@link ClusterVersion#ORIGINAL} until the node has opened its data. */
     int get();
 
-    /** Returns whether this node was created as a member of a new cluster by a release that has cluster versions. */
-    boolean isOfNewCluster();
-
     /**
      * Persists a version, unless the stored one is at least as high.
      *

@@ -202,15 +202,7 @@ final class TransactionDriver {
     }
 
     private Origin origin(TransactionId id, long createdAt, long deadline) {
-        return new Origin(
-                id,
-                table.term(),
-                context.log().state().version(),
-                context.settings().intent(),
-                createdAt,
-                deadline,
-                null,
-                null);
+        return new Origin(id, table.term(), context.settings().intent(), createdAt, deadline, null, null);
     }
 
     private TransactionTable.Entry registerAdopted(Step step, String loggedPhase) {

@@ -51,13 +51,13 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
      * Writes the Ratis storage of all restored groups.
      *
      * @param directory the target directory; any remains of an interrupted restore are deleted
-     * @return the highest cluster version of the groups
+     * @return the highest cluster version of the groups, and at least the minimum
      * @throws StartupRefusedException if a backup is missing or unusable
      */
     int write(Path directory) throws IOException {
         checkFiles();
         FileSystemUtils.deleteRecursively(directory);
-        int version = ClusterVersion.ORIGINAL;
+        int version = ClusterVersion.MINIMUM;
         List<SlotTable.Range> slots = new ArrayList<>();
         // Group 0 comes last, because its catalog needs the slots of all groups.
         for (Topology.Group group : topology.groups().reversed()) {

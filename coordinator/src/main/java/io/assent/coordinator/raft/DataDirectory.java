@@ -30,9 +30,6 @@ final class DataDirectory implements AutoCloseable {
     private static final String ORIGINAL_VALUES =
             "Start the node with the original values of assent.cluster.nodes, groups and replicas. To add nodes or groups, use assent.cluster.join or PATCH /v1/cluster.";
 
-    /** Exists from before a new node creates its groups until the marker records them. */
-    private static final String FIRST_START = "first-start";
-
     private volatile Topology topology;
     private final LocalReplica localReplica;
     private final Path root;
@@ -58,19 +55,24 @@ final class DataDirectory implements AutoCloseable {
         return LockedDirectory.open(root, lock -> {
             DataDirectory directory = new DataDirectory(topology, localReplica, NodeMarker.file(root, marker), lock);
             directory.check();
+            directory.raiseVersion();
             if (localReplica.joins()) {
                 // Write the marker before any data, or the data would be mistaken for that of the lost replica.
-                directory.newMarker(true, ClusterVersion.ORIGINAL, false).write(directory.marker);
+                directory.newMarker(true, ClusterVersion.MINIMUM).write(directory.marker);
             }
             if (localReplica.restores()) {
                 directory.restore();
             }
-            if (!localReplica.hasData() && Files.notExists(directory.marker)) {
-                // After a crash, groups without a marker would otherwise pass for those of an upgraded cluster.
-                DurableFiles.write(root.resolve(FIRST_START), "");
-            }
             return directory;
         });
+    }
+
+    /** Precedes any write, so that a release which cannot read the current formats refuses the directory. */
+    private void raiseVersion() throws IOException {
+        NodeMarker stored = NodeMarker.read(marker);
+        if (stored != null && stored.version() < ClusterVersion.MINIMUM) {
+            stored.withVersion(ClusterVersion.MINIMUM).write(marker);
+        }
     }
 
     /**
@@ -91,7 +93,7 @@ final class DataDirectory implements AutoCloseable {
                 }
             }
             int version = new ClusterRestore(topology, localReplica.id(), backups).write(staging);
-            newMarker(false, version, false).write(marker);
+            newMarker(false, version).write(marker);
             FileSystemUtils.deleteRecursively(groupsDirectory());
             DurableFiles.moveInto(staging, groupsDirectory());
         }
@@ -114,28 +116,18 @@ final class DataDirectory implements AutoCloseable {
     /** Records in the marker that the hosted groups of a topology now have data. */
     void updateMarker(Topology current) {
         topology = current;
-        Path firstStart = root.resolve(FIRST_START);
         try {
             NodeMarker.update(
-                    marker,
-                    stored -> stored == null
-                            ? newMarker(false, ClusterVersion.ORIGINAL, Files.exists(firstStart))
-                            : newMarker(false, stored.version(), stored.newCluster()));
-            if (Files.deleteIfExists(firstStart)) {
-                DurableFiles.forceDirectory(root);
-            }
+                    marker, stored -> newMarker(false, stored == null ? ClusterVersion.MINIMUM : stored.version()));
         } catch (IOException e) {
             throw LockedDirectory.unusable(root, e);
         }
     }
 
-    private NodeMarker newMarker(boolean entering, int version, boolean newCluster) {
+    private NodeMarker newMarker(boolean entering, int version) {
         SortedMap<Integer, Set<String>> groups = new TreeMap<>();
         topology.hosted().forEach(group -> groups.put(group.number(), Set.copyOf(group.nodes())));
-        long epoch = topology.epoch();
-        int required = epoch > 0 ? Math.max(version, ClusterVersion.MEMBERSHIP) : version;
-        return new NodeMarker(
-                topology.self(), localReplica.id(), groups, entering, required, newCluster && epoch == 0, epoch);
+        return new NodeMarker(topology.self(), localReplica.id(), groups, entering, version, topology.epoch());
     }
 
     private void check() throws IOException {

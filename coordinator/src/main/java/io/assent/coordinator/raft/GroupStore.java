@@ -4,23 +4,16 @@ import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.store.BufferedFacts;
 import io.assent.coordinator.store.Checkpoint;
 import io.assent.coordinator.store.DiskFacts;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.GroupStateCodec;
 import io.assent.protocol.state.RetainedFacts;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
@@ -40,7 +33,7 @@ final class GroupStore implements AutoCloseable {
 
     /** The state without its facts, as it was after the entry at the given position. */
     @SuppressWarnings("ArrayRecordComponent") // Never compared or modified.
-    record Capture(TermIndex position, int version, byte[] state) {}
+    record Capture(TermIndex position, byte[] state) {}
 
     private GroupStore(DiskFacts disk, byte[] encodedState) throws IOException {
         this.disk = disk;
@@ -107,7 +100,7 @@ final class GroupStore implements AutoCloseable {
     /** Captures the state in the heap. No entry may be applied meanwhile, and {@link #flush} must follow. */
     Capture capture(TermIndex position) {
         buffered.freeze();
-        return new Capture(position, state.version(), GroupStateCodec.encodeWithoutFacts(state));
+        return new Capture(position, GroupStateCodec.encodeWithoutFacts(state));
     }
 
     /** Moves the captured facts from the heap to the store. Entries may be applied meanwhile. */
@@ -125,30 +118,9 @@ final class GroupStore implements AutoCloseable {
         FileSystemUtils.deleteRecursively(directory);
         DurableFiles.createDirectories(directory);
         TermIndex position = capture.position();
-        boolean checkpoint = capture.version() >= ClusterVersion.RETENTION;
-        Path path = directory.resolve(Snapshot.nameOf(position, checkpoint));
-        if (checkpoint) {
-            disk.checkpoint(path, position.getTerm(), position.getIndex(), capture.state());
-        } else {
-            writeFile(decode(capture.state(), disk), path);
-        }
+        Path path = directory.resolve(Snapshot.nameOf(position, true));
+        disk.checkpoint(path, position.getTerm(), position.getIndex(), capture.state());
         return path;
-    }
-
-    private void writeFile(GroupState captured, Path file) throws IOException {
-        // The file is not compressed. Do not start one that could fill the disk.
-        long needed = 3 * size();
-        long free = Files.getFileStore(file.resolveSibling(".")).getUsableSpace();
-        if (free < needed) {
-            throw new IOException("A snapshot may need " + needed + " bytes, but only " + free + " are free");
-        }
-        MessageDigest digest = MD5FileUtil.newMD5();
-        try (DataOutputStream out = new DataOutputStream(
-                new BufferedOutputStream(new DigestOutputStream(Files.newOutputStream(file), digest), BUFFER_BYTES))) {
-            GroupStateCodec.write(captured, out);
-        }
-        DurableFiles.force(file);
-        MD5FileUtil.saveMD5File(file.toFile(), MD5Hash.newInstance(digest.digest()));
     }
 
     /** Deletes some expired facts from disk, and returns whether more remain. */

@@ -36,8 +36,7 @@ import org.slf4j.LoggerFactory;
  * refuses nothing, and the election timeout detects it. Raft's safety does not depend on when elections start.
  *
  * <p>The follower polls the others with a marked pre-vote request, which {@link IncomingRaftCalls} passes to
- * {@link #answerPoll}. Ratis would reject a pre-vote until the election timeout has passed. An earlier release treats the
- * poll as the pre-vote of a candidate with an empty log, and rejects it.
+ * {@link #answerPoll}. Ratis would reject a pre-vote until the election timeout has passed.
  */
 final class LeaderCrashDetector {
 

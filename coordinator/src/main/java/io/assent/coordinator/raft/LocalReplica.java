@@ -1,6 +1,8 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.raft.StartDecision.Data;
+import io.assent.coordinator.raft.StartDecision.Request;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -10,65 +12,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The identity under which this node takes part in its groups, and how it must start.
+ * The identity under which this node takes part in its groups, and how it starts.
  *
  * @param id the replica id, which is the same in every group
- * @param joins whether this is a new replica that belongs to no group yet and has made no promises; the node's
- *     previous replica must be removed from its groups before Ratis starts
- * @param restores whether the groups are to be restored from backups
- * @param hasData whether the replica has logs on disk
  */
-record LocalReplica(String id, boolean joins, boolean restores, boolean hasData) {
+record LocalReplica(String id, StartDecision start) {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 
-    static LocalReplica withData(String id) {
-        return new LocalReplica(id, /* joins= */ false, /* restores= */ false, /* hasData= */ true);
-    }
-
-    static LocalReplica withoutData(String id) {
-        return new LocalReplica(id, /* joins= */ false, /* restores= */ false, /* hasData= */ false);
-    }
-
-    private static LocalReplica joining(String id) {
-        return new LocalReplica(id, /* joins= */ true, /* restores= */ false, /* hasData= */ false);
-    }
-
-    private static LocalReplica restoring(String id) {
-        return new LocalReplica(id, /* joins= */ false, /* restores= */ true, /* hasData= */ false);
-    }
-
     /**
-     * Determines the identity from the marker and the data directory. A node without data gets a new replica id if it
-     * is configured to join or restore.
+     * Inspects the marker and the data directory, and takes the {@link StartDecision}.
      *
-     * @throws StartupRefusedException if the marker cannot be read, or a restore finds partial data
+     * @throws StartupRefusedException if the marker cannot be read, or the decision is to refuse
      */
     static LocalReplica of(Topology topology, @Nullable Path markerPath) {
         Path file = NodeMarker.file(topology.dataDir(), markerPath);
+        Request request = requestOf(topology);
         try {
             NodeMarker marker = NodeMarker.read(file);
-            if (marker != null && !marker.node().equals(topology.self())) {
-                return withData(topology.self()); // Opening the directory will fail.
+            Data data = dataIn(topology.dataDir(), request);
+            if (request == Request.RESTORE && data == Data.LOGS) {
+                LOG.warn(
+                        "Ignoring assent.cluster.restore because {} contains data. To restore, stop all nodes and move"
+                                + " their data away. If the restore is complete, remove the property, or this node will"
+                                + " restore the old backup if it loses its data",
+                        topology.dataDir());
             }
-            boolean hasData = hasFiles(DataDirectory.groupsDirectoryOf(topology.dataDir()));
-            if (topology.backups() != null) {
-                if (isEmpty(topology)) {
-                    return restoring(ReplicaId.generate(topology.self()));
-                }
-                checkSkippedRestore(topology, hasData);
-            }
-            if (marker != null && marker.joining()) {
-                return joining(marker.replica());
-            }
-            if (marker != null && marker.catalog() > 0 && marker.groups().isEmpty()) {
-                return withData(marker.replica()); // A member that hosts no group has lost nothing.
-            }
-            if (topology.joins() && isEmpty(topology)) {
-                return joining(ReplicaId.generate(topology.self()));
-            }
-            String id = marker == null ? topology.self() : marker.replica();
-            return hasData ? withData(id) : withoutData(id);
+            StartDecision start =
+                    StartDecision.of(topology.self(), marker, data, request, ReplicaId.generate(topology.self()));
+            return new LocalReplica(idOf(start, topology), start);
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "The file " + file + " cannot be read: " + e + ".",
@@ -78,31 +50,44 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
         }
     }
 
-    /**
-     * Fails startup if a restore finds acceptor data but no logs. The node would otherwise start an empty cluster that
-     * the operator could mistake for the restored one. If there are logs, only warns that the restore is skipped.
-     */
-    private static void checkSkippedRestore(Topology topology, boolean hasData) {
-        if (!hasData) {
-            throw new StartupRefusedException(
-                    "Cannot restore the groups because " + topology.dataDir() + " is not empty.",
-                    "Move its contents elsewhere and restart the node.");
+    private static Request requestOf(Topology topology) {
+        if (topology.backups() != null) {
+            return Request.RESTORE;
         }
-        LOG.warn(
-                "Ignoring assent.cluster.restore because {} contains data. To restore, stop all nodes and move"
-                        + " their data away."
-                        + " If the restore is complete, remove the property, or this node will restore the old"
-                        + " backup if it loses its data",
-                topology.dataDir());
+        return topology.joins() ? Request.JOIN : Request.NONE;
     }
 
-    /**
-     * Returns whether there are neither logs nor acceptor records. Either would belong to a replica that has made
-     * promises.
-     */
-    private static boolean isEmpty(Topology topology) throws IOException {
-        return !hasFiles(DataDirectory.groupsDirectoryOf(topology.dataDir()))
-                && !hasFiles(topology.dataDir().resolve("acceptors"));
+    /** Acceptor records matter only to a request. Otherwise the acceptors check their directory themselves. */
+    private static Data dataIn(Path dataDir, Request request) throws IOException {
+        if (hasFiles(DataDirectory.groupsDirectoryOf(dataDir))) {
+            return Data.LOGS;
+        }
+        return request != Request.NONE && hasFiles(dataDir.resolve("acceptors")) ? Data.ONLY_ACCEPTORS : Data.NONE;
+    }
+
+    private static String idOf(StartDecision start, Topology topology) {
+        return switch (start) {
+            case StartDecision.Found found -> found.replica();
+            case StartDecision.Resume resume -> resume.replica();
+            case StartDecision.Join join -> join.replica();
+            case StartDecision.Restore restore -> restore.replica();
+            case StartDecision.Refuse _ ->
+                throw new StartupRefusedException(
+                        "Cannot restore the groups because " + topology.dataDir() + " is not empty.",
+                        "Move its contents elsewhere and restart the node.");
+        };
+    }
+
+    boolean joins() {
+        return start instanceof StartDecision.Join;
+    }
+
+    boolean restores() {
+        return start instanceof StartDecision.Restore;
+    }
+
+    boolean hasData() {
+        return start instanceof StartDecision.Resume;
     }
 
     /**

@@ -46,12 +46,6 @@ public final class MarkerVersion implements StoredVersion {
     }
 
     @Override
-    public boolean isOfNewCluster() {
-        NodeMarker current = marker;
-        return current != null && current.newCluster();
-    }
-
-    @Override
     public synchronized void raiseTo(int version) throws IOException {
         NodeMarker current = marker;
         if (current == null) {

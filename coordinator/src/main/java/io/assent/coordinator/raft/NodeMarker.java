@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * @param joining whether the replica has yet to join any group; if so, it has made no promises and its data may be
  *     missing
  * @param version the cluster version that this node has persisted
- * @param newCluster whether the node was created as a member of a new cluster and has persisted no version yet
  * @param catalog the epoch of the catalog from which the groups were taken, or 0
  */
 record NodeMarker(
@@ -38,15 +37,14 @@ record NodeMarker(
         SortedMap<Integer, Set<String>> groups,
         boolean joining,
         int version,
-        boolean newCluster,
         long catalog) {
 
-    /** The first format, written at cluster version 0 if the replica id equals the node id. */
+    /** The two formats of cluster version 0, which are only read. */
     private static final String FORMAT_WITHOUT_REPLICA = "1";
 
     private static final String FORMAT_WITH_REPLICA = "2";
 
-    /** The format of every cluster version above 0. The releases without a cluster version refuse it. */
+    /** The format of every cluster version above 0. */
     private static final String FORMAT_WITH_VERSION = "3";
 
     /** A recreated marker names the original replica, whereas a join or a restore generates another replica id. */
@@ -95,7 +93,6 @@ record NodeMarker(
                 groups,
                 Boolean.parseBoolean(content.getProperty("entering", "false")),
                 format.equals(FORMAT_WITH_VERSION) ? readVersion(file, content) : ClusterVersion.ORIGINAL,
-                Boolean.parseBoolean(content.getProperty("new-cluster", "false")),
                 Long.parseLong(content.getProperty("catalog", "0")));
     }
 
@@ -125,7 +122,7 @@ record NodeMarker(
 
     /** Returns this marker with a higher cluster version. */
     NodeMarker withVersion(int raised) {
-        return new NodeMarker(node, replica, groups, joining, raised, false, catalog);
+        return new NodeMarker(node, replica, groups, joining, raised, catalog);
     }
 
     /** Replaces the marker in a file with a function of its content, which is null if there is none. */
@@ -145,12 +142,8 @@ record NodeMarker(
         boolean originalReplica = replica.equals(node);
         List<String> lines = new ArrayList<>();
         lines.add("# Identifies this node's data. Check the node's log before you change or delete anything.");
-        if (version > ClusterVersion.ORIGINAL) {
-            lines.add("format=" + FORMAT_WITH_VERSION);
-            lines.add("version=" + version);
-        } else {
-            lines.add("format=" + (originalReplica ? FORMAT_WITHOUT_REPLICA : FORMAT_WITH_REPLICA));
-        }
+        lines.add("format=" + FORMAT_WITH_VERSION);
+        lines.add("version=" + version);
         lines.add("node=" + node);
         if (!originalReplica) {
             lines.add("replica=" + replica);
@@ -162,9 +155,6 @@ record NodeMarker(
         }
         if (catalog > 0) {
             lines.add("catalog=" + catalog);
-        }
-        if (newCluster) {
-            lines.add("new-cluster=true");
         }
         PropertiesFile.write(file, String.join("\n", lines) + "\n");
     }

@@ -16,7 +16,7 @@ import org.springframework.util.StringUtils;
  * A request between two Raft servers, with the incarnation of its sender's group.
  *
  * <p>The groups of all clusters have the same Ratis IDs, but each has a random incarnation. It travels in a field that
- * Ratis does not define, and that earlier releases therefore ignore.
+ * Ratis does not define.
  */
 record RaftMessage(Message content) {
 

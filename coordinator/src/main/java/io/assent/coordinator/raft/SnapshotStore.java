@@ -138,10 +138,6 @@ final class SnapshotStore implements StateMachineStorage {
             throw new IOException("A snapshot from the leader is being installed");
         }
         Path target = DurableFiles.createDirectories(directory).resolve(staged.getFileName());
-        if (!Files.isDirectory(staged)) {
-            // Move the checksum first: after a crash here, a snapshot without one would not be trusted.
-            DurableFiles.moveInto(Snapshot.checksumFileOf(staged), Snapshot.checksumFileOf(target));
-        }
         DurableFiles.moveInto(staged, target);
         Snapshot snapshot = Snapshot.at(target);
         add(snapshot);

@@ -2,7 +2,6 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.store.BufferedFacts;
-import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -24,7 +23,7 @@ import org.springframework.util.FileSystemUtils;
  * meanwhile. The same thread deletes expired facts and runs the {@link SnapshotCleaner}.
  *
  * <p>A snapshot is due when half of the buffer is used, after the configured number of entries, and at the configured
- * interval. At cluster version 0, a snapshot rewrites all facts, so a half-used buffer is only flushed.
+ * interval. A snapshot in a single file, from cluster version 0, is replaced after the next entry.
  */
 final class SnapshotWriter implements AutoCloseable {
 
@@ -85,7 +84,7 @@ final class SnapshotWriter implements AutoCloseable {
         repeat(this::maintain, CLEANUP_INTERVAL_MILLIS);
         if (settings.snapshot().interval().isPositive()) {
             repeat(
-                    () -> runInBackground(true),
+                    this::runInBackground,
                     Math.max(1, settings.snapshot().interval().toMillis()));
         }
     }
@@ -121,7 +120,7 @@ final class SnapshotWriter implements AutoCloseable {
     void afterEntry() {
         BufferedFacts buffer = store.buffer();
         if (requested.isDone() && (buffer.currentBytes() >= settings.bufferBytes() / 2 || isSnapshotDue())) {
-            requested = thread.submit(() -> runInBackground(false));
+            requested = thread.submit(this::runInBackground);
         }
         while (buffer.totalBytes() >= settings.bufferBytes() && !requested.isDone() && !thread.isShutdown()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
@@ -136,17 +135,13 @@ final class SnapshotWriter implements AutoCloseable {
     private boolean isSnapshotDue() {
         Snapshot latest = snapshots.getLatestSnapshot();
         long entries = source.appliedIndex() - (latest == null ? RaftLog.INVALID_LOG_INDEX : latest.getIndex());
-        boolean converts = latest != null && latest.checkpoint() == null && usesCheckpoints();
+        boolean converts = latest != null && latest.checkpoint() == null;
         return (entries >= settings.snapshot().threshold() || converts) && health.mayAttempt();
     }
 
-    private boolean usesCheckpoints() {
-        return store.state().version() >= ClusterVersion.RETENTION;
-    }
-
-    private void runInBackground(boolean scheduled) {
+    private void runInBackground() {
         try {
-            run(scheduled || usesCheckpoints() || isSnapshotDue());
+            takeNow();
         } catch (IOException | RuntimeException e) {
             health.delayNextAttempt();
             if (!thread.isShutdown()) {
@@ -162,14 +157,9 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    /** Starts a snapshot ahead of its time, except at cluster version 0, where it would rewrite all facts. */
+    /** Starts a snapshot ahead of its time. */
     void requestCheckpoint() {
-        thread.execute(() -> runInBackground(false));
-    }
-
-    /** Takes a snapshot on the calling thread, unless the latest one includes every applied entry. */
-    void takeNow() throws IOException {
-        run(true);
+        thread.execute(this::runInBackground);
     }
 
     /** Takes a snapshot and opens it as a backup, before a newer one can replace it. */
@@ -183,14 +173,15 @@ final class SnapshotWriter implements AutoCloseable {
         return BackupFile.open(snapshot, source::onSnapshotDamaged);
     }
 
-    private synchronized void run(boolean publish) throws IOException {
+    /** Takes a snapshot on the calling thread, unless the latest one includes every applied entry. */
+    synchronized void takeNow() throws IOException {
         Snapshot latest = snapshots.getLatestSnapshot();
         if (source.appliedIndex() <= (latest == null ? RaftLog.INVALID_LOG_INDEX : latest.getIndex())) {
             return;
         }
         long start = System.nanoTime();
         GroupStore.Capture capture = flush();
-        if (capture != null && publish) {
+        if (capture != null) {
             try {
                 Snapshot snapshot = snapshots.publish(store.write(capture, snapshots.stagingDirectory()));
                 health.recordSuccess();
@@ -249,7 +240,7 @@ final class SnapshotWriter implements AutoCloseable {
         }
         health.checkForDeletedFile(snapshots);
         if (health.failure().isPresent() && health.mayAttempt()) {
-            runInBackground(true);
+            runInBackground();
         } else {
             cleanUp();
         }

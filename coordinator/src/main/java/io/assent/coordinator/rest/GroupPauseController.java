@@ -144,7 +144,7 @@ final class GroupPauseController {
                         + " readers are waiting already. Retry later, and pause less often or for less time";
             case PauseRefusal.Plain.UNSETTLED ->
                 "its leader has not yet settled the PAXOS_COMMIT transactions of earlier leaders. That needs a"
-                        + " majority of their acceptors, and cluster version 1 or higher. Retry later";
+                        + " majority of their acceptors. Retry later";
             case PauseRefusal.Plain.STEPPING_DOWN -> "its leader is stepping down. Retry";
         };
     }

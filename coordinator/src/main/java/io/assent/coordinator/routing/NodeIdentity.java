@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node the node id
  * @param groups the groups that the node hosts
- * @param probes the results of the node's probes by target; earlier releases send none
+ * @param probes the results of the node's probes by target
  */
 public record NodeIdentity(
         @Nullable String node,
@@ -85,7 +85,7 @@ public record NodeIdentity(
         return holders;
     }
 
-    /** Returns whether the node is low on disk space. Earlier releases never report that. */
+    /** Returns whether the node is low on disk space. */
     boolean hasLowDisk() {
         return stream(groups).anyMatch(entry -> Objects.equals(entry.lowDisk(), true));
     }

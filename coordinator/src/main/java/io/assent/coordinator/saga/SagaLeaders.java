@@ -8,7 +8,6 @@ import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.TransactionLogProperties;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.security.LraProperties;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.RetainedFacts;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +75,7 @@ public final class SagaLeaders implements SmartLifecycle {
                 last.close();
             }
             Log.Leadership leadership = group.leadership();
-            return leadership.ready() && group.state().founded() != null && isRunning()
+            return leadership.ready() && group.state().isReady() && isRunning()
                     ? new SagaLeader(group, leadership.term(), context)
                     : null;
         }));
@@ -86,9 +85,7 @@ public final class SagaLeaders implements SmartLifecycle {
         leaders.keySet().removeIf(number -> groups.group(number).isEmpty());
         for (Group group : groups.all()) {
             try {
-                if (group.state().version() >= ClusterVersion.SAGAS) {
-                    of(group).ifPresent(SagaLeader::tick);
-                }
+                of(group).ifPresent(SagaLeader::tick);
             } catch (RetainedFacts.UnavailableException e) {
                 LOG.debug("The store of a group is closed: group={}", group.number(), e);
             } catch (RuntimeException e) {

@@ -2,7 +2,6 @@ package io.assent.coordinator.search;
 
 import io.assent.protocol.api.FoundTransactionView;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One node's search results, returned to the node that queries the cluster.
@@ -11,13 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param found the matches in those groups
  * @param copied the matches from its replicas of groups for which it knows no leader; used only if no node leads the
  *     group
- * @param past the matches from its history, or null if the node runs an earlier version
+ * @param past the matches from its history
  */
-record NodeSearchResult(
-        List<Integer> leads,
-        Part found,
-        Part copied,
-        @Nullable Past past) {
+record NodeSearchResult(List<Integer> leads, Part found, Part copied, Past past) {
 
     /**
      * The newest matches from a node's history.
@@ -27,11 +22,6 @@ record NodeSearchResult(
      */
     record Past(List<FoundTransactionView> transactions, boolean more, boolean cutOff) {
         static final Past NONE = new Past(List.of(), false, false);
-    }
-
-    /** Returns the matches from the history, which are empty if the node sent none. */
-    Past kept() {
-        return past == null ? Past.NONE : past;
     }
 
     /**

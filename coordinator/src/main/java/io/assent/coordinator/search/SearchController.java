@@ -69,7 +69,7 @@ final class SearchController {
                 .flatMap(result -> Stream.of(
                         result.found().transactions(),
                         result.copied().transactions(),
-                        result.kept().transactions()))
+                        result.past().transactions()))
                 .flatMap(List::stream)
                 .mapToLong(ResultSize::of)
                 .sum());
@@ -94,7 +94,7 @@ final class SearchController {
     }
 
     private static void reportIncompleteHistory(String node, NodeSearchResult result, List<MissingNodeView> missing) {
-        if (result.kept().cutOff()) {
+        if (result.past().cutOff()) {
             missing.add(new MissingNodeView(
                     node,
                     "The history search timed out or the history file could not be read. Narrow"
@@ -119,10 +119,10 @@ final class SearchController {
         Set<String> known =
                 newest.newestFirst().stream().map(FoundTransactionView::id).collect(Collectors.toSet());
         for (NodeSearchResult result : results) {
-            result.kept().transactions().stream()
+            result.past().transactions().stream()
                     .filter(found -> !known.contains(found.id()))
                     .forEach(found -> newest.offer(Position.of(found), () -> found));
-            more |= result.kept().more();
+            more |= result.past().more();
         }
         List<FoundTransactionView> transactions = newest.newestFirst();
         boolean hasNextPage = !transactions.isEmpty() && (more || newest.hasMore());

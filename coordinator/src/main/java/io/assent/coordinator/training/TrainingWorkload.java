@@ -77,7 +77,7 @@ public final class TrainingWorkload {
     }
 
     public void addGroup() throws IOException, InterruptedException {
-        // A new cluster rejects changes until all nodes have agreed on the cluster version.
+        // A new cluster rejects changes until its first group is ready.
         HttpRequest change =
                 withBody("PATCH", ApiPaths.CLUSTER, "{\"groups\": 2}").build();
         retryUntil(

@@ -12,8 +12,6 @@ import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.message.Message;
-import io.assent.protocol.state.ClusterVersion;
-import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
 import java.time.Duration;
 import java.util.List;
@@ -44,8 +42,7 @@ class LeaderEnlistmentTest {
         return CommitMember.of(branch.withWork(branch.token(), 1));
     }
 
-    private void raiseVersion(int version) {
-        fixture.applyFromOtherLeader(new LogRecord.Version(version));
+    LeaderEnlistmentTest() {
         fixture.log.transfer = new CompletableFuture<>();
     }
 
@@ -102,7 +99,6 @@ class LeaderEnlistmentTest {
 
     @Test
     void respondsFromMemoryIfTheTransactionIsNotInTheLog() {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = fixture.begin();
 
         assertThat(transactionOf(fixture.enlist(id, A)).branches()).hasSize(1);
@@ -112,7 +108,6 @@ class LeaderEnlistmentTest {
 
     @Test
     void respondsToAnEnlistmentAndItsRetryOnlyAfterTheirRecordsAreApplied() {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = beginWithKey();
 
         CompletableFuture<LeaderResponse> first = fixture.enlist(id, A);
@@ -128,7 +123,6 @@ class LeaderEnlistmentTest {
 
     @Test
     void enlistmentWhoseRecordIsLostMustBeRepeatedAtTheNextLeader() {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = beginWithKey();
         CompletableFuture<LeaderResponse> lost = fixture.enlist(id, B);
 
@@ -141,7 +135,6 @@ class LeaderEnlistmentTest {
 
     @Test
     void keyedTransactionCommitsAfterTwoLeadersHaveFailed() {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = beginWithKey();
         enlist(id, A);
         elect(2);
@@ -153,7 +146,6 @@ class LeaderEnlistmentTest {
 
     @Test
     void viewFromTheLogShowsAnActiveTransactionWithItsEnlistedBranches() {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = beginWithKey();
         enlist(id, A, B);
 
@@ -166,7 +158,6 @@ class LeaderEnlistmentTest {
     @ParameterizedTest
     @EnumSource(names = {"TWO_PHASE", "THREE_PHASE"})
     void transactionCommitsAfterTwoPlannedChanges(Protocol protocol) {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = fixture.begin(protocol);
         enlist(id, A);
 
@@ -184,7 +175,6 @@ class LeaderEnlistmentTest {
 
     @Test
     void branchThatEnlistsAfterAFailedTransferIsKnownToTheNextLeader() {
-        raiseVersion(ClusterVersion.ENLISTMENTS);
         TransactionId id = fixture.begin();
         enlist(id, A);
         startTransfer();
@@ -195,31 +185,5 @@ class LeaderEnlistmentTest {
         elect(2);
 
         assertAbortsWithoutTheSecondBranch(id);
-    }
-
-    @Test
-    void version3WritesNoEnlistRecordAndTheNextLeaderAbortsAKeyedTransaction() {
-        raiseVersion(ClusterVersion.SAGAS);
-        TransactionId id = beginWithKey();
-        enlist(id, A);
-
-        elect(2);
-
-        assertThat(fixture.reader().outcome(id).status()).isEqualTo(OutcomeReader.Status.ABORTED);
-        assertThat(fixture.log.submitted).noneMatch(LogRecord.Enlisted.class::isInstance);
-    }
-
-    @Test
-    void version3WritesNoEnlistRecordAndWaitsForTheTransactionBeforeAPlannedChange() {
-        raiseVersion(ClusterVersion.SAGAS);
-        enlist(fixture.begin(), A);
-
-        startTransfer();
-        assertThat(fixture.log.transferCount).isZero();
-        settle(DRAIN_TIMEOUT);
-        settle(DRAIN_TIMEOUT);
-
-        assertThat(fixture.log.transferCount).isOne();
-        assertThat(fixture.log.submitted).noneMatch(LogRecord.Enlisted.class::isInstance);
     }
 }

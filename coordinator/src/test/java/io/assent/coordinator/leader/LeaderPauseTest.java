@@ -15,8 +15,6 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.pause.PauseQueue;
 import io.assent.protocol.pause.PauseRefusal;
 import io.assent.protocol.pause.PauseScope;
-import io.assent.protocol.state.ClusterVersion;
-import io.assent.protocol.state.LogRecord;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -237,7 +235,6 @@ class LeaderPauseTest {
     @Test
     @Tag("C3")
     void aNewLeaderAdvancesTheFloorEarlyAndHoldsNothingUntilThen() {
-        fixture.applyFromOtherLeader(new LogRecord.Version(ClusterVersion.RETENTION));
         electLeaderAfterATermWithAcceptors();
 
         CompletableFuture<LeaderResponse> pause = pause(1);

@@ -15,7 +15,6 @@ import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.RegistrarValue.Address;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -57,9 +56,7 @@ class LeaderSettlementTest {
         fixture.acceptors.stores.values().forEach(AcceptorStore::close);
     }
 
-    private void upgrade() {
-        fixture.applyFromOtherLeader(new LogRecord.Version(ClusterVersion.RETENTION));
-    }
+    private void upgrade() {}
 
     private TransactionId begin(Protocol protocol) {
         CompletableFuture<LeaderResponse> response = fixture.requestBegin(

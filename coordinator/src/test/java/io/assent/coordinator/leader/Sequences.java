@@ -4,7 +4,6 @@ import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.IntentLog;
 import io.assent.protocol.coordinator.Origin;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.twophase.TwoPhaseCoordinator;
@@ -22,7 +21,7 @@ final class Sequences {
                 Protocol.TWO_PHASE,
                 0,
                 founded.key());
-        Origin origin = new Origin(id, table.term(), ClusterVersion.LATEST, IntentLog.OFF, 0, 1, null, null);
+        Origin origin = new Origin(id, table.term(), IntentLog.OFF, 0, 1, null, null);
         table.remove(table.addIssued(TwoPhaseCoordinator.begin(origin).next(), Transaction.Description.NONE, null, 0));
     }
 }

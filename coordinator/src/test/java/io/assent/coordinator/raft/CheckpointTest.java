@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
-/** Tests snapshots of both formats on running nodes: conversion, installation, backups and damage. */
+/** Tests snapshots on running nodes: installation, backups and damage. */
 @SystemTest
 class CheckpointTest {
 
@@ -83,11 +83,9 @@ class CheckpointTest {
         });
     }
 
-    private static Snapshot awaitSnapshot(Node node, boolean checkpoint) {
+    private static Snapshot awaitSnapshot(Node node) {
         return await().atMost(MAX_WAIT)
-                .until(
-                        () -> (Snapshot) node.log(0).machine().getLatestSnapshot(),
-                        snapshot -> snapshot != null && (snapshot.checkpoint() != null) == checkpoint);
+                .until(() -> (Snapshot) node.log(0).machine().getLatestSnapshot(), snapshot -> snapshot != null);
     }
 
     private static void awaitPurge(Node node, long index) {
@@ -101,35 +99,15 @@ class CheckpointTest {
         return node;
     }
 
-    private static LogCluster start(Path path, int nodes, int version) {
+    private static LogCluster start(Path path, int nodes) {
         LogCluster cluster = new LogCluster(path, nodes, 1, SMALL).startAll();
-        cluster.commit(0, Records.founded(), new LogRecord.Version(version));
+        cluster.commit(0, Records.founded(), new LogRecord.Version(ClusterVersion.MINIMUM));
         return cluster;
     }
 
     @Test
-    void snapshotsKeepTheOldFormatUntilTheVersionIsRaised() throws IOException {
-        try (LogCluster cluster = start(directory, 1, ClusterVersion.ORIGINAL)) {
-            commit(cluster, 50);
-            Snapshot file = awaitSnapshot(restart(cluster), false);
-            assertIntact(cluster.node(1));
-            try (InputStream in = Files.newInputStream(file.path())) {
-                assertThat(in.read())
-                        .as("the format that released versions write")
-                        .isEqualTo(2);
-            }
-
-            cluster.commit(0, new LogRecord.Version(ClusterVersion.RETENTION));
-            awaitSnapshot(cluster.node(1), true);
-            assertIntact(restart(cluster));
-            commit(cluster, 50);
-            assertIntact(restart(cluster));
-        }
-    }
-
-    @Test
     void theLogIsNotPurgedWhileSnapshotsFail() throws IOException {
-        try (LogCluster cluster = start(directory, 1, ClusterVersion.RETENTION)) {
+        try (LogCluster cluster = start(directory, 1)) {
             Path snapshots = groupDirectory(cluster.dataDir(1)).resolve("sm");
             Files.delete(snapshots);
             Files.createFile(snapshots);
@@ -148,7 +126,7 @@ class CheckpointTest {
 
     @Test
     void stalledCheckpointIsReportedWhileTheBufferStillHasRoom() {
-        try (LogCluster cluster = start(directory, 1, ClusterVersion.RETENTION)) {
+        try (LogCluster cluster = start(directory, 1)) {
             GroupLog log = cluster.node(1).log(0);
             synchronized (log.machine().getStateMachineStorage()) {
                 while (!log.isStoreBacklogged()) {
@@ -195,7 +173,7 @@ class CheckpointTest {
 
     @Test
     void followerIsNotCaughtUpUntilItHasInstalledTheSnapshot() throws IOException {
-        try (LogCluster cluster = start(directory, 3, ClusterVersion.RETENTION)) {
+        try (LogCluster cluster = start(directory, 3)) {
             int away = leaveBehind(cluster);
             Path obstacle = groupDirectory(cluster.dataDir(away)).resolve("tmp");
             FileSystemUtils.deleteRecursively(obstacle);
@@ -215,12 +193,12 @@ class CheckpointTest {
     @ParameterizedTest(name = "deleted: {0}")
     @ValueSource(booleans = {false, true})
     void leaderThatCannotSendAnIntactSnapshotStopsSoThatAnotherNodeSendsOne(boolean deleted) throws IOException {
-        try (LogCluster cluster = start(directory, 3, ClusterVersion.RETENTION)) {
+        try (LogCluster cluster = start(directory, 3)) {
             int away = leaveBehind(cluster);
             int leader = cluster.pinLeader(0);
             Node sender = cluster.node(leader);
             sender.raft().take(0, 0).content().close();
-            Snapshot snapshot = awaitSnapshot(sender, true);
+            Snapshot snapshot = awaitSnapshot(sender);
             String table = snapshot.files().stream()
                     .map(StoredFile::name)
                     .filter(name -> name.endsWith(".sst"))
@@ -242,11 +220,10 @@ class CheckpointTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
-    void aFollowerInstallsASnapshotEvenIfTheDataDirectoryIsRelative(int version) {
+    @Test
+    void aFollowerInstallsASnapshotEvenIfTheDataDirectoryIsRelative() {
         Path relative = Path.of("").toAbsolutePath().relativize(directory);
-        try (LogCluster cluster = start(relative, 3, version)) {
+        try (LogCluster cluster = start(relative, 3)) {
             int away = leaveBehind(cluster);
 
             cluster.start(away);
@@ -261,10 +238,9 @@ class CheckpointTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
-    void aBackupRestoresUnlessItIsDamaged(int version) throws IOException {
-        try (LogCluster cluster = start(directory, 1, version)) {
+    @Test
+    void aBackupRestoresUnlessItIsDamaged() throws IOException {
+        try (LogCluster cluster = start(directory, 1)) {
             commit(cluster, 30);
             Backups.Backup backup =
                     cluster.node(1).raft().take(0, cluster.commit(0).index());
@@ -300,23 +276,20 @@ class CheckpointTest {
             Node restored = cluster.start(1, cluster.create(empty));
 
             assertIntact(restored);
-            assertThat(restored.log(0).state().version()).isEqualTo(version);
+            assertThat(restored.log(0).state().version()).isEqualTo(ClusterVersion.MINIMUM);
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {ClusterVersion.ORIGINAL, ClusterVersion.RETENTION})
-    void startupFailsWithARemedyIfAnyFileOfTheLatestSnapshotIsDamaged(int version) throws IOException {
-        try (LogCluster cluster = start(directory, 1, version)) {
+    @Test
+    void startupFailsWithARemedyIfAnyFileOfTheLatestSnapshotIsDamaged() throws IOException {
+        try (LogCluster cluster = start(directory, 1)) {
             commit(cluster, 50);
             cluster.node(1).raft().take(0, cluster.commit(0).index()).content().close();
-            Snapshot snapshot = awaitSnapshot(cluster.kill(1), version > 0);
-            List<Path> files = snapshot.checkpoint() == null
-                    ? List.of(snapshot.path(), Snapshot.checksumFileOf(snapshot.path()))
-                    : snapshot.files().stream()
-                            .filter(file -> file.size() > 0)
-                            .map(file -> snapshot.path().resolve(file.name()))
-                            .toList();
+            Snapshot snapshot = awaitSnapshot(cluster.kill(1));
+            List<Path> files = snapshot.files().stream()
+                    .filter(file -> file.size() > 0)
+                    .map(file -> snapshot.path().resolve(file.name()))
+                    .toList();
 
             for (Path file : files) {
                 byte[] content = Files.readAllBytes(file);
@@ -340,12 +313,12 @@ class CheckpointTest {
     @CsvSource({"1, .sst, true", "1, CURRENT, false", "3, CURRENT, true"})
     void damageInABackupStopsTheNodeUnlessAnOnlyReplicaCanRewriteTheFile(int nodes, String suffix, boolean stops)
             throws IOException {
-        try (LogCluster cluster = start(directory, nodes, ClusterVersion.RETENTION)) {
+        try (LogCluster cluster = start(directory, nodes)) {
             commit(cluster, 3);
             int leader = cluster.awaitLeader(0);
             Node node = cluster.node(leader);
             try (InputStream backup = node.raft().take(0, 0).content()) {
-                Snapshot snapshot = awaitSnapshot(node, true);
+                Snapshot snapshot = awaitSnapshot(node);
                 String name = snapshot.files().stream()
                         .map(StoredFile::name)
                         .filter(each -> each.endsWith(suffix))

@@ -195,7 +195,7 @@ class DamagedFilesTest {
         Topology joining = TestTopology.of("n1", data, plain.peers(), plain.groups(), true, null);
 
         assertThat(List.of(LocalReplica.of(restoring, null), LocalReplica.of(joining, null)))
-                .containsOnly(LocalReplica.withData("n1"));
+                .containsOnly(new LocalReplica("n1", new StartDecision.Resume("n1")));
         assertThat(start(data)).isNull();
 
         FileSystemUtils.deleteRecursively(moved);

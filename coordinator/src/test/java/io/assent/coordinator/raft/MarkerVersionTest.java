@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a node persists the cluster version in the marker file of its data directory. */
 class MarkerVersionTest {
@@ -22,9 +23,10 @@ class MarkerVersionTest {
 
     /** Handles the marker as the startup of a node without groups does. */
     private MarkerVersion start(boolean hasData) {
-        Topology topology =
-                TestTopology.of("n1", directory, List.of(new Topology.Peer("n1", "127.0.0.1:0")), List.of());
-        LocalReplica replica = hasData ? LocalReplica.withData("n1") : LocalReplica.withoutData("n1");
+        Topology topology = topology();
+        LocalReplica replica = hasData
+                ? new LocalReplica("n1", new StartDecision.Resume("n1"))
+                : new LocalReplica("n1", new StartDecision.Found("n1"));
         try (DataDirectory data = DataDirectory.open(topology, replica, null)) {
             data.updateMarker(topology);
         }
@@ -33,35 +35,36 @@ class MarkerVersionTest {
         return version;
     }
 
+    private Topology topology() {
+        return TestTopology.of("n1", directory, List.of(new Topology.Peer("n1", "127.0.0.1:0")), List.of());
+    }
+
     private Path marker() {
         return directory.resolve("node");
     }
 
     @Test
-    void newNodeKeepsTheOriginalFormatUntilTheVersionIsRaised() throws IOException {
-        start(false);
-        MarkerVersion restarted = start(true);
-        assertThat(restarted.isOfNewCluster()).isTrue();
-        assertThat(Files.readAllLines(marker())).contains("format=1");
+    void newNodeStartsAtTheMinimumVersionWhichIsNeverLowered() throws IOException {
+        start(false).raiseTo(1);
 
-        restarted.raiseTo(1);
-        restarted.raiseTo(0);
+        assertThat(start(true).get()).isEqualTo(4);
+        assertThat(Files.readAllLines(marker())).contains("format=3", "version=4");
+    }
 
-        assertThat(start(true).get()).isOne();
-        assertThat(Files.readAllLines(marker())).contains("format=3", "version=1");
+    @ParameterizedTest
+    @ValueSource(strings = {"format=1", "format=2\nreplica=n1", "format=3\nversion=2"})
+    void markerOfALowerVersionIsRaisedAsSoonAsTheDirectoryIsOpened(String format) throws IOException {
+        Files.writeString(marker(), format + "\nnode=n1\ngroups=\n");
+
+        DataDirectory.open(topology(), new LocalReplica("n1", new StartDecision.Resume("n1")), null)
+                .close();
+
+        assertThat(Files.readAllLines(marker())).contains("format=3", "version=4", "node=n1");
     }
 
     @Test
-    void markerOfAnEarlierReleaseIndicatesAnExistingClusterAndIsLeftUnchanged() throws IOException {
-        Files.writeString(marker(), "format=1\nnode=n1\ngroups=\n");
-
-        assertThat(start(false).isOfNewCluster()).isFalse();
-        assertThat(marker()).hasContent("format=1\nnode=n1\ngroups=\n");
-    }
-
-    @Test
-    void dataWithoutAMarkerFileIndicatesAnExistingCluster() {
-        assertThat(start(true).isOfNewCluster()).isFalse();
+    void dataWithoutAMarkerGetsTheMinimumVersion() {
+        assertThat(start(true).get()).isEqualTo(4);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a restore persists the backup's cluster version, so that no earlier release can open the data. */
+/** Tests that a restore persists at least the minimum version, so that no release without its formats opens the data. */
 @SystemTest
 class RestoredVersionTest {
 
@@ -20,10 +21,10 @@ class RestoredVersionTest {
     private Path directory;
 
     @Test
-    void restorePersistsTheClusterVersionOfTheBackupBeforeTheGroupsStart() throws IOException {
+    void restorePersistsTheMinimumVersionBeforeTheGroupsStart() throws IOException {
         try (LogCluster cluster = new LogCluster(directory, 1, 1, Map.of()).startAll()) {
-            assertThat(restoredVersionAfter(cluster, Records.founded())).isZero();
-            assertThat(restoredVersionAfter(cluster, new LogRecord.Version(1))).isOne();
+            assertThat(restoredVersionAfter(cluster, Records.founded())).isEqualTo(ClusterVersion.MINIMUM);
+            assertThat(restoredVersionAfter(cluster, new LogRecord.Version(1))).isEqualTo(ClusterVersion.MINIMUM);
         }
     }
 

@@ -33,8 +33,12 @@ class SnapshotStoreTest {
         return file;
     }
 
-    private static Snapshot publish(SnapshotStore store, long index) throws IOException {
-        return store.publish(write(store.stagingDirectory(), index));
+    /** A single file is cheaper than a checkpoint, but its checksum does not move with it. */
+    private Snapshot publish(SnapshotStore store, long index) throws IOException {
+        Path staged = write(store.stagingDirectory(), index);
+        Path checksum = Snapshot.checksumFileOf(staged);
+        Files.move(checksum, Files.createDirectories(root.resolve("sm")).resolve(checksum.getFileName()));
+        return store.publish(staged);
     }
 
     @Test

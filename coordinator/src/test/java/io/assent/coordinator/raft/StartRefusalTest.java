@@ -102,13 +102,11 @@ class StartRefusalTest {
             Path obstacle = Files.createDirectories(own.resolve("node.part"));
             assertRefused(other.create(1, own));
             assertThat(own.resolve("raft")).isDirectoryRecursivelyContaining("glob:**/raft-meta");
-            assertThat(own.resolve("first-start")).isEmptyFile();
             Files.delete(obstacle);
 
             other.start(1);
 
-            assertThat(own.resolve("node")).content().contains("new-cluster=true");
-            assertThat(own.resolve("first-start")).doesNotExist();
+            assertThat(own.resolve("node")).content().contains("version=4");
         }
     }
 

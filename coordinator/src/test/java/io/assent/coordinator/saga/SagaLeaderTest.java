@@ -38,7 +38,7 @@ class SagaLeaderTest {
         GroupState state = new GroupState(0);
         IncarnationKey key = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
         state.apply(new LogRecord.Founded(1, key, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))), TERM);
-        state.apply(new LogRecord.Version(ClusterVersion.SAGAS), TERM);
+        state.apply(new LogRecord.Version(ClusterVersion.MINIMUM), TERM);
         Group group = mock();
         when(group.state()).thenReturn(state);
         when(group.leadership()).thenReturn(new Log.Leadership(TERM, "n1", true));

@@ -161,7 +161,7 @@ class StoredFactsTest {
                 TransactionId.issue(new TransactionId.Birth(home, 7, 1, 5), Protocol.TWO_PHASE, 0, TestIds.KEY);
         GroupState state = new GroupState(TestIds.GROUP, facts);
         state.apply(new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, List.of()), 1);
-        state.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
+        state.apply(new LogRecord.Version(ClusterVersion.MINIMUM), 1);
         state.apply(
                 new LogRecord.Imported(
                         new SlotPart(1, SLOTS.getFirst()), null, List.of(new SlotKey("moved", foreign)), true),

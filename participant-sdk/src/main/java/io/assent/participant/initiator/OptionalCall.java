@@ -28,7 +28,6 @@ import org.springframework.http.HttpHeaders;
  *   <li>A method has returned, and a parallel call uses the branch before the error response. Throw inside the method,
  *       or make the calls in sequence.
  *   <li>The branch cannot be opened, loses its connection or is the victim of a deadlock.
- *   <li>The call may have changed data in a service of release 0.0.5 or earlier, which ignores the mark.
  * </ul>
  *
  * <p>The work of a call without a response never commits. The transaction continues, but aborts at the commit if the

@@ -78,7 +78,7 @@ final class MembersController {
      * Sets a node's replica in a group. A lost replica is removed once the leader has not heard from it for 5 seconds,
      * and a new one is added once it has caught up. Until then, the response states what blocks the change.
      *
-     * @param version the cluster version that the node has persisted; earlier releases send none
+     * @param version the cluster version that the node has persisted
      * @param grant the restore attempt that the node has granted
      */
     @Hidden // Used only between nodes.

@@ -309,7 +309,7 @@ public final class ReplicaJoiner {
                     .join();
         }
 
-        /** Sends the request. What this node has persisted goes into the query, which earlier releases ignore. */
+        /** Sends the request. What this node has persisted goes into the query. */
         private MembersForm post(String url) {
             String target = UriComponentsBuilder.fromPath(ApiPaths.CLUSTER_MEMBERS)
                     .queryParam("version", storedVersion.get())

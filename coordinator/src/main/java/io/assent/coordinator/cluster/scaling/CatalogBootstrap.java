@@ -49,7 +49,7 @@ public final class CatalogBootstrap {
     private final CatalogClient client;
     private final CatalogFile file;
 
-    /** The responses of other nodes. A node of a release without catalogs responds, but sends none. */
+    /** The responses of other nodes. */
     private record Responses(List<Catalog> catalogs, boolean any, String failure) {}
 
     CatalogBootstrap(ClusterLayout layout, CatalogClient client, NodeProperties node) {
@@ -80,9 +80,7 @@ public final class CatalogBootstrap {
         }
         if (joins && catalog == null && layout.isAlone()) {
             throw new StartupRefusedException(
-                    layout.joinedThrough() + " is not a coordinator that can add nodes.",
-                    "Check assent.cluster.join. If the cluster runs an earlier release, upgrade it and raise its"
-                            + " version first.");
+                    layout.joinedThrough() + " is not a coordinator that can add nodes.", "Check assent.cluster.join.");
         }
         if (empty
                 && !joins

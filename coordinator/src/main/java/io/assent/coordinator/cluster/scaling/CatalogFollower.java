@@ -7,7 +7,6 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.NodeProperties;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
-import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,7 +15,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.http.HttpStatus;
 import org.springframework.stereotype.Component;
 
 /**
@@ -167,13 +165,11 @@ final class CatalogFollower {
         Catalog configured = layout.catalog();
         return self().zone() != null
                 && configured.nodes().size() > configured.replicas()
-                && logs.hosted().stream().anyMatch(log -> log.state().version() >= ClusterVersion.MEMBERSHIP);
+                && logs.hosted().stream().anyMatch(log -> log.state().isReady());
     }
 
     private void logObstacle(CompletionException failure) {
-        String reason = CatalogClient.statusOf(failure) == HttpStatus.NOT_FOUND.value()
-                ? "The cluster runs a release that cannot add nodes. Upgrade it first."
-                : CatalogClient.describe(failure);
+        String reason = CatalogClient.describe(failure);
         if (!reason.equals(obstacle)) {
             obstacle = reason;
             LOG.warn("Waiting for the cluster to accept this node: {}", reason);

@@ -39,9 +39,9 @@ final class CatalogForms {
      * The response to an {@link ImportForm} whose page is stored.
      *
      * @param acquired whether the group now owns the page's slots
-     * @param backlogged whether the next page must wait, or null from a node of an earlier release
+     * @param backlogged whether the next page must wait
      */
-    record ImportResult(boolean acquired, @Nullable Boolean backlogged) {}
+    record ImportResult(boolean acquired, boolean backlogged) {}
 
     /** The body of {@code POST /v1/cluster/nodes}. */
     record JoinForm(@Nullable String id, @Nullable String url) {}

@@ -15,7 +15,6 @@ import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterCodec;
 import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.ClusterState;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupPlacement;
 import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.LogRecord;
@@ -106,7 +105,6 @@ final class CatalogLeader {
      * @throws UnsafeRequestException if the request is rejected
      */
     Optional<Catalog> change(Log log, BiFunction<Catalog, Survey, Catalog> request) {
-        requireVersion(log);
         Survey survey = survey(latest(), node -> SyncForm.PROBE);
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             Catalog current = latest();
@@ -128,8 +126,7 @@ final class CatalogLeader {
      *
      * @throws UnsafeRequestException if {@link #change} would reject the request
      */
-    PlanView plan(Log log, BiFunction<Catalog, Survey, Catalog> request) {
-        requireVersion(log);
+    PlanView plan(BiFunction<Catalog, Survey, Catalog> request) {
         Survey survey = survey(latest(), node -> SyncForm.PROBE);
         Catalog base = seeded(latest(), survey);
         Catalog changed = request.apply(base, survey);
@@ -139,15 +136,6 @@ final class CatalogLeader {
 
     private static Catalog seeded(Catalog current, Survey survey) {
         return current.isStored() ? current : ClusterRequests.seed(current, new SecureRandom().nextLong() | 1, survey);
-    }
-
-    private static void requireVersion(Log log) {
-        if (log.state().version() < ClusterVersion.MEMBERSHIP) {
-            throw new UnsafeRequestException("The cluster has version "
-                    + log.state().version() + ", but changing it"
-                    + " requires version " + ClusterVersion.MEMBERSHIP + ". Upgrade all nodes, and raise the version"
-                    + " with PATCH /v1/cluster.");
-        }
     }
 
     private static void requireRoom(Catalog before, Catalog after) {

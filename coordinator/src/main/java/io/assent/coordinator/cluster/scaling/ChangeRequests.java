@@ -105,10 +105,10 @@ public final class ChangeRequests {
         });
     }
 
-    /** Has a registering node persist the cluster version. Every node that can register supports MEMBERSHIP. */
+    /** Has a registering node persist the cluster version. Every node that can register has the minimum. */
     private void requireVersionAt(String id, String url) {
         int version = logs.of(0).map(log -> log.state().version()).orElse(ClusterVersion.LATEST);
-        if (version > ClusterVersion.MEMBERSHIP
+        if (version > ClusterVersion.MINIMUM
                 && client.persistVersion(url, version)
                                 .exceptionally(failure -> 0)
                                 .join()
@@ -132,7 +132,7 @@ public final class ChangeRequests {
         BiFunction<Catalog, Survey, Catalog> change = changeOf(body);
         return routing.atLeader(0, IncomingRequest.of(request), Duration.ZERO, group -> {
             try {
-                return logs.of(0).map(log -> ResponseEntity.ok(leader.plan(log, change)));
+                return Optional.of(ResponseEntity.ok(leader.plan(change)));
             } catch (UnsafeRequestException e) {
                 throw RejectedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
             }

@@ -2,8 +2,6 @@ package io.assent.coordinator.cluster.scaling;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.state.ClusterState;
-import io.assent.protocol.state.ClusterVersion;
-import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.time.Duration;
 import java.util.List;
@@ -25,16 +23,11 @@ final class ClusterLog {
     /** Submits a record if this node leads the group and its version permits it, and returns whether it did. */
     static boolean submit(Log log, LogRecord.OfCluster record) {
         Log.Leadership leadership = log.leadership();
-        boolean permitted = leadership.ready() && isReady(log.state());
+        boolean permitted = leadership.ready() && log.state().isReady();
         if (permitted) {
             log.append(new Log.BatchId(BATCHES.incrementAndGet()), leadership.term(), List.of(record));
         }
         return permitted;
-    }
-
-    /** Returns whether a group is initialized, and its snapshots include the {@link ClusterState}. */
-    static boolean isReady(GroupState state) {
-        return state.founded() != null && state.version() >= ClusterVersion.MEMBERSHIP;
     }
 
     /**

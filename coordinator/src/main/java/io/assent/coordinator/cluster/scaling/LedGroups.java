@@ -76,7 +76,9 @@ final class LedGroups {
                 if (ours) {
                     advanceHomes(log, form.horizons());
                 }
-                boolean acts = ours && form.confirmed() == catalog.epoch() && ClusterLog.isReady(log.state());
+                boolean acts = ours
+                        && form.confirmed() == catalog.epoch()
+                        && log.state().isReady();
                 reports.add(acts ? advance(log, catalog, form) : report(log, 0, 0, null));
             }
         }
@@ -171,7 +173,7 @@ final class LedGroups {
         return new GroupReport(
                 state.group(),
                 log.leadership().term(),
-                ClusterLog.isReady(state) && hasReachedItsFounders(state.group()),
+                state.isReady() && hasReachedItsFounders(state.group()),
                 replicas.storeBytes(state.group()),
                 state.horizon(),
                 changed,

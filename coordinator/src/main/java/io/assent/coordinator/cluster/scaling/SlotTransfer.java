@@ -129,7 +129,7 @@ final class SlotTransfer {
      */
     private ImportResult sendPaced(Log source, SlotMove move, LogRecord.Imported page) {
         ImportResult result = send(move.target(), page);
-        while (Boolean.TRUE.equals(result.backlogged())) {
+        while (result.backlogged()) {
             if (!source.leadership().ready()) {
                 throw new CompletionException(new NoLeaderException(move.source(), null));
             }

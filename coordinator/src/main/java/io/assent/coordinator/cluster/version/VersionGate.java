@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /**
@@ -29,7 +30,8 @@ import org.springframework.stereotype.Component;
  * </ol>
  *
  * <p>A node that does not respond blocks steps 1 and 3. Steps 2 and 3 depend only on persisted state, so they resume
- * after a crash. An operator triggers step 1, except in a new cluster, which has no earlier release to return to.
+ * after a crash. An operator triggers step 1. The {@linkplain ClusterVersion#MINIMUM minimum} needs none of these steps,
+ * because every release that can be in the cluster supports it.
  */
 @Component
 final class VersionGate {
@@ -40,12 +42,10 @@ final class VersionGate {
     private final Logs logs;
     private final StoredVersion stored;
     private final Peers peers;
+    private final int supported;
 
     /** The highest version that every node is known to have persisted. Used only by {@link #advance}. */
-    private int confirmed = ClusterVersion.ORIGINAL;
-
-    /** Whether this cluster is known to need an operator's request. Used only by {@link #advance}. */
-    private boolean awaitsOperator;
+    private int confirmed = ClusterVersion.MINIMUM;
 
     /** The last logged reason for waiting. Used only by {@link #advance}. */
     private String loggedObstacle = "";
@@ -63,7 +63,13 @@ final class VersionGate {
         CompletableFuture<NodeVersion> persist(ClusterLayout.Node node, int version);
     }
 
+    @Autowired
     VersionGate(ClusterLayout layout, Logs logs, StoredVersion stored, Peers peers) {
+        this(layout, logs, stored, peers, ClusterVersion.LATEST);
+    }
+
+    VersionGate(ClusterLayout layout, Logs logs, StoredVersion stored, Peers peers, int supported) {
+        this.supported = supported;
         this.layout = layout;
         this.logs = logs;
         this.stored = stored;
@@ -106,7 +112,7 @@ final class VersionGate {
 
     /** Persists a version if this release supports it, and returns this node's report. */
     NodeVersion persist(int version) throws IOException {
-        if (version > stored.get() && version <= ClusterVersion.LATEST) {
+        if (version > stored.get() && version <= supported) {
             stored.raiseTo(version);
             LOG.info(
                     "Persisted the cluster version. Earlier releases cannot open this node's data: version={}",
@@ -116,7 +122,7 @@ final class VersionGate {
     }
 
     private NodeVersion report() {
-        return new NodeVersion(layout.self().id(), ClusterVersion.LATEST, stored.get(), stored.isOfNewCluster());
+        return new NodeVersion(layout.self().id(), supported, stored.get());
     }
 
     /** Performs the steps that are due. Must be called periodically, by one thread. */
@@ -124,16 +130,8 @@ final class VersionGate {
         if (logs.awaitsAdmission()) {
             return;
         }
-        if (layout.catalog().isStored()) {
-            // Every node has persisted this version before the first change, or does so when it joins.
-            persist(ClusterVersion.MEMBERSHIP);
-            confirmed = Math.max(confirmed, ClusterVersion.MEMBERSHIP);
-        }
         for (Log log : logs.hosted()) {
             persist(log.state().version());
-        }
-        if (stored.get() < ClusterVersion.LATEST && !awaitsOperator) {
-            raiseIfNew();
         }
         int version = stored.get();
 
@@ -144,31 +142,9 @@ final class VersionGate {
         if (confirmed < version && (!behind.isEmpty() || logs.hosted().isEmpty())) {
             confirm(version);
         }
-        // A new group needs the version of cluster changes, even while a later one cannot be confirmed.
-        int usable = Math.min(version, confirmed);
-        behind.stream().filter(log -> log.state().version() < usable).forEach(log -> appendIfLeader(log, usable));
-    }
-
-    private void raiseIfNew() throws IOException {
-        if (stored.isOfNewCluster()) {
-            Survey survey = survey(ClusterVersion.ORIGINAL);
-            // A node that has persisted a version no longer reports that it is new, and will spread that version.
-            if (survey.reports().stream()
-                    .allMatch(node -> node.newCluster() || node.persisted() == ClusterVersion.LATEST)) {
-                Optional<String> obstacle = survey.obstacle(ClusterVersion.LATEST, NodeVersion::supported, "supports");
-                if (obstacle.isEmpty()) {
-                    persist(ClusterVersion.LATEST);
-                }
-                obstacle.ifPresent(reason -> logObstacle(ClusterVersion.LATEST, reason));
-                return;
-            }
+        if (confirmed >= version) {
+            behind.forEach(log -> appendIfLeader(log, version));
         }
-        awaitsOperator = true;
-        LOG.warn(
-                "The cluster version is lower than this release supports. Once every node is upgraded and you no"
-                        + " longer need to roll back, raise it with PATCH /v1/cluster: version={} supported={}",
-                stored.get(),
-                ClusterVersion.LATEST);
     }
 
     private void confirm(int version) {

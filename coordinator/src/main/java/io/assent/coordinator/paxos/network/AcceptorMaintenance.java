@@ -3,7 +3,6 @@ package io.assent.coordinator.paxos.network;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -76,11 +75,10 @@ final class AcceptorMaintenance {
         }
     }
 
-    /** Returns whether the group's cluster version has a floor and the acceptor has records above it. */
+    /** Returns whether the acceptor has records above the group's floor. */
     private static boolean isFloorDue(OwnAcceptor acceptor, GroupState state) {
         TransactionId newest = acceptor.newestTransaction();
-        return state.version() >= ClusterVersion.RETENTION
-                && newest != null
+        return newest != null
                 && state.isOfThisIncarnation(newest)
                 && !state.floor().covers(newest);
     }

@@ -55,7 +55,7 @@ final class AcceptorMetrics {
         if (before == null) {
             TimeGauge.builder("assent.acceptor.floor.lag", () -> floorLagNanos(group), TimeUnit.NANOSECONDS)
                     .description("Time for which the floor has not advanced although this node's acceptor has records"
-                            + " above it. It is 0 in an idle group and at cluster version 0")
+                            + " above it. It is 0 in an idle group")
                     .tag("group", Integer.toString(group))
                     .strongReference(true)
                     .register(meters);

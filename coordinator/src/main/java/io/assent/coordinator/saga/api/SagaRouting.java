@@ -1,7 +1,6 @@
 package io.assent.coordinator.saga.api;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.StoredVersion;
 import io.assent.coordinator.routing.BoundedWait;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
@@ -15,7 +14,6 @@ import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.saga.SagaId;
-import io.assent.protocol.state.ClusterVersion;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,15 +53,12 @@ final class SagaRouting {
     private final LeaderRouting routing;
     private final ClusterLayout layout;
     private final SagaLeaders leaders;
-    private final StoredVersion version;
     private final long lraHolds;
 
-    SagaRouting(
-            LeaderRouting routing, ClusterLayout layout, SagaLeaders leaders, StoredVersion version, BoundedWait wait) {
+    SagaRouting(LeaderRouting routing, ClusterLayout layout, SagaLeaders leaders, BoundedWait wait) {
         this.routing = routing;
         this.layout = layout;
         this.leaders = leaders;
-        this.version = version;
         this.lraHolds =
                 Math.clamp(LRA_HOLD.toMillis() / Math.max(1, wait.longest().toMillis()), 1, MAX_HOLDS);
     }
@@ -96,21 +91,9 @@ final class SagaRouting {
         return hold(group, request, led -> handle(led, handler));
     }
 
-    /** Executes the start of a top-level saga in a group that can store it. */
+    /** Executes the start of a top-level saga. */
     ResponseEntity<?> forStart(HttpServletRequest request, Function<SagaLeader, ResponseEntity<?>> handler) {
-        return hold(routing.homeOf(null), request, led -> {
-            int current = led.state().version();
-            if (current >= ClusterVersion.SAGAS) {
-                return handle(led, handler);
-            }
-            if (version.isOfNewCluster() || version.get() >= ClusterVersion.SAGAS) {
-                return Optional.empty(); // The version is about to be raised.
-            }
-            throw RejectedRequestException.of(
-                    ProblemType.CLUSTER_CONFLICT,
-                    "The cluster has version " + current + ", but sagas require version " + ClusterVersion.SAGAS
-                            + ". Upgrade all nodes, and raise the version with PATCH /v1/cluster.");
-        });
+        return hold(routing.homeOf(null), request, led -> handle(led, handler));
     }
 
     private ResponseEntity<?> hold(int group, HttpServletRequest servletRequest, LeaderRouting.Here here) {

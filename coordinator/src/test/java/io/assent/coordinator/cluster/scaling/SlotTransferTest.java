@@ -37,7 +37,7 @@ class SlotTransferTest {
     private static Log leaderOf(int group, List<SlotRange> slots) {
         GroupState state = new GroupState(group);
         state.apply(new LogRecord.Founded(1, new IncarnationKey(new byte[IncarnationKey.LENGTH]), 0, slots), 1);
-        state.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
+        state.apply(new LogRecord.Version(ClusterVersion.MINIMUM), 1);
         Log log = mock();
         when(log.state()).thenReturn(state);
         when(log.leadership()).thenReturn(new Log.Leadership(1, "n1", true));

@@ -26,6 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class VersionGateTest {
 
+    private static final int MINIMUM = ClusterVersion.MINIMUM;
+
+    /** The version that a future release adds. */
+    private static final int NEXT = MINIMUM + 1;
+
     private final GroupState group = new GroupState(0);
     private final Node n1 = new Node("n1");
     private final Node n2 = new Node("n2");
@@ -34,15 +39,16 @@ class VersionGateTest {
     private Node leader = n2;
     private int appends;
 
+    VersionGateTest() {
+        group.apply(new LogRecord.Version(MINIMUM), 1);
+    }
+
     private final class Node {
         private final String id;
         private final InMemoryVersion stored = new InMemoryVersion();
         private VersionGate gate;
         private boolean down;
         private boolean earlierRelease;
-
-        /** The version that the earlier release supports and has persisted. */
-        private int earlierVersion;
 
         Node(String id) {
             this.id = id;
@@ -52,7 +58,7 @@ class VersionGateTest {
         void restart() {
             down = false;
             List<Log> hosted = List.of(log());
-            gate = new VersionGate(Layouts.of(id, 3), () -> hosted, stored, VersionGateTest.this::call);
+            gate = new VersionGate(Layouts.of(id, 3), () -> hosted, stored, VersionGateTest.this::call, NEXT);
         }
 
         private Log log() {
@@ -84,9 +90,7 @@ class VersionGateTest {
                 throw new ConnectException("Connection refused");
             }
             return CompletableFuture.completedFuture(
-                    node.earlierRelease
-                            ? new NodeVersion(node.id, node.earlierVersion, node.earlierVersion, false)
-                            : node.gate.persist(version));
+                    node.earlierRelease ? new NodeVersion(node.id, MINIMUM, MINIMUM) : node.gate.persist(version));
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -108,13 +112,13 @@ class VersionGateTest {
 
     private void assertRaised() throws IOException {
         advanceAll();
-        assertThat(group.version()).isEqualTo(ClusterVersion.LATEST);
+        assertThat(group.version()).isEqualTo(NEXT);
         assertThat(appends).isOne();
     }
 
     private void assertUntouched() throws IOException {
         advanceAll();
-        assertThat(persisted()).containsOnly(0);
+        assertThat(persisted()).containsOnly(MINIMUM);
         assertThat(appends).isZero();
     }
 
@@ -122,37 +126,16 @@ class VersionGateTest {
     void upgradedClusterKeepsItsVersionUntilAnOperatorRaisesIt() throws IOException {
         assertUntouched();
 
-        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
+        assertThat(n1.gate.raise(NEXT)).isEmpty();
 
         assertRaised();
-    }
-
-    @Test
-    void newClusterRaisesItsVersionOnceEveryNodeHasStarted() throws IOException {
-        nodes.forEach(node -> node.stored.markAsNew());
-        n3.down = true;
-        assertUntouched();
-
-        n3.restart();
-
-        assertRaised();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void versionIsNotRaisedAutomaticallyIfAnyNodeIsNotNew(boolean stillOnEarlierRelease) throws IOException {
-        n1.stored.markAsNew();
-        n2.stored.markAsNew();
-        n3.earlierRelease = stillOnEarlierRelease;
-
-        assertUntouched();
     }
 
     @Test
     void refusesToRaiseTheVersionIfANodeDoesNotRespond() throws IOException {
         n3.down = true;
 
-        assertThat(n1.gate.raise(ClusterVersion.LATEST)).get().asString().contains("node n3 did not respond");
+        assertThat(n1.gate.raise(NEXT)).get().asString().contains("node n3 did not respond");
 
         assertUntouched();
     }
@@ -161,27 +144,9 @@ class VersionGateTest {
     void refusesToRaiseTheVersionIfANodeRunsAnEarlierRelease() throws IOException {
         n3.earlierRelease = true;
 
-        assertThat(n1.gate.raise(ClusterVersion.LATEST)).contains("node n3 supports only version 0");
+        assertThat(n1.gate.raise(NEXT)).contains("node n3 supports only version " + MINIMUM);
 
         assertUntouched();
-    }
-
-    @Test
-    void raisesVersionTwoToThreeOnlyAfterTheLastNodeIsUpgraded() throws IOException {
-        group.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
-        nodes.forEach(node -> node.stored.reset(ClusterVersion.MEMBERSHIP));
-        n3.earlierRelease = true;
-        n3.earlierVersion = ClusterVersion.MEMBERSHIP;
-
-        assertThat(n1.gate.raise(ClusterVersion.SAGAS)).contains("node n3 supports only version 2");
-        n3.earlierRelease = false;
-        advanceAll();
-        assertThat(persisted()).containsOnly(ClusterVersion.MEMBERSHIP);
-        assertThat(appends).isZero();
-
-        assertThat(n1.gate.raise(ClusterVersion.SAGAS)).isEmpty();
-        advanceAll();
-        assertThat(group.version()).isEqualTo(ClusterVersion.SAGAS);
     }
 
     @Test
@@ -190,22 +155,22 @@ class VersionGateTest {
                 Layouts.of("n1", 3),
                 List::of,
                 n1.stored,
-                (node, version) ->
-                        CompletableFuture.completedFuture(new NodeVersion("n2", ClusterVersion.LATEST, 0, false)));
+                (node, version) -> CompletableFuture.completedFuture(new NodeVersion("n2", NEXT, MINIMUM)),
+                NEXT);
 
-        assertThat(misconfigured.raise(ClusterVersion.LATEST)).contains("the URL of node n3 leads to node n2");
+        assertThat(misconfigured.raise(NEXT)).contains("the URL of node n3 leads to node n2");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"killed", "rolled back", "disk full"})
     void versionIsAppendedToTheRaftLogOnlyAfterEveryNodeHasPersistedIt(String fault) throws IOException {
-        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
+        assertThat(n1.gate.raise(NEXT)).isEmpty();
         n3.down = fault.equals("killed");
         n3.earlierRelease = fault.equals("rolled back");
         n3.stored.failWrites(fault.equals("disk full"));
 
         advanceAll();
-        assertThat(persisted()).containsExactly(ClusterVersion.LATEST, ClusterVersion.LATEST, 0);
+        assertThat(persisted()).containsExactly(NEXT, NEXT, MINIMUM);
         assertThat(appends).isZero();
 
         n3.earlierRelease = false;
@@ -217,9 +182,9 @@ class VersionGateTest {
     @ParameterizedTest
     @CsvSource({"1,0,0", "0,1,0", "1,1,0", "1,0,1", "1,1,1"})
     void raisingTheVersionResumesAfterACrashIfAnyNodePersistedIt(int first, int second, int third) throws IOException {
-        n1.stored.reset(first * ClusterVersion.LATEST);
-        n2.stored.reset(second * ClusterVersion.LATEST);
-        n3.stored.reset(third * ClusterVersion.LATEST);
+        n1.stored.reset(MINIMUM + first);
+        n2.stored.reset(MINIMUM + second);
+        n3.stored.reset(MINIMUM + third);
         leader = n3;
 
         assertRaised();
@@ -227,29 +192,26 @@ class VersionGateTest {
 
     @Test
     void nodePersistsAHigherVersionThatItFindsInAGroupsLog() throws IOException {
-        group.apply(new LogRecord.Version(ClusterVersion.LATEST), 1);
+        group.apply(new LogRecord.Version(NEXT), 1);
 
         n3.gate.advance();
 
-        assertThat(n3.stored.get()).isEqualTo(ClusterVersion.LATEST);
+        assertThat(n3.stored.get()).isEqualTo(NEXT);
     }
 
     @Test
     void requestingTheCurrentVersionSucceedsWhileANodeIsDown() throws IOException {
-        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
+        assertThat(n1.gate.raise(NEXT)).isEmpty();
         assertRaised();
         n3.down = true;
 
-        assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
+        assertThat(n1.gate.raise(NEXT)).isEmpty();
     }
 
     @Test
     void unsupportedVersionIsNeverPersisted() throws IOException {
-        assertThat(n1.gate.raise(ClusterVersion.LATEST + 1))
-                .get()
-                .asString()
-                .contains("node n1 supports only version " + ClusterVersion.LATEST);
-        assertThat(n1.gate.persist(ClusterVersion.LATEST + 1).persisted()).isZero();
+        assertThat(n1.gate.raise(NEXT + 1)).get().asString().contains("node n1 supports only version " + NEXT);
+        assertThat(n1.gate.persist(NEXT + 1).persisted()).isEqualTo(MINIMUM);
 
         assertUntouched();
     }

@@ -244,7 +244,7 @@ class AcceptorMaintenanceTest {
         maintenance.syncWithLog();
         assertThat(lagAfterAMinute()).as("version 0 has no floor").isZero();
 
-        log.apply(new LogRecord.Version(ClusterVersion.RETENTION));
+        log.apply(new LogRecord.Version(ClusterVersion.MINIMUM));
         assertThat(lagAfterAMinute()).isEqualTo(60);
         assertThat(lagAfterAMinute()).isEqualTo(120);
 

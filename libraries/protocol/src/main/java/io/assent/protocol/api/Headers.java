@@ -70,8 +70,7 @@ public final class Headers {
     public static final String WAITING = "Assent-Waiting";
 
     /**
-     * On a business call: {@code unproven}, which asks for {@link #BRANCH} in every response. Callers of releases up to
-     * 0.0.6 also send other values, which mean the same.
+     * On a business call: {@code unproven}, which asks for {@link #BRANCH} in every response.
      */
     public static final String PATH = "Assent-Path";
 

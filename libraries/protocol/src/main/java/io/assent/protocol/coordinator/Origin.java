@@ -2,7 +2,6 @@ package io.assent.protocol.coordinator;
 
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the transaction id
  * @param term this leader's term: the birth term, or a later term if the transaction was adopted
- * @param clusterVersion the cluster version of the group, which limits the records that this leader may write
  * @param intent when the transaction is first written to the log
  * @param createdAt the begin time in epoch milliseconds, or 0 if unknown
  * @param deadline the deadline in epoch milliseconds
@@ -22,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 public record Origin(
         TransactionId id,
         long term,
-        int clusterVersion,
         IntentLog intent,
         long createdAt,
         long deadline,
@@ -32,11 +29,6 @@ public record Origin(
     /** Creates the transaction's intent record. Pass null for {@code frozen} while members can still be added. */
     public LogRecord.Enrolled enrolled(@Nullable List<Member> frozen) {
         return new LogRecord.Enrolled(id, frozen, createdAt, deadline, key, digest);
-    }
-
-    /** Returns whether every node can read the record of enlisted branches. */
-    public boolean canLogEnlistments() {
-        return clusterVersion >= ClusterVersion.ENLISTMENTS;
     }
 
     /** Creates the record of the branches that have enlisted themselves. A later leader collects their votes (L3). */

@@ -1,7 +1,6 @@
 package io.assent.protocol.paxoscommit;
 
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -69,8 +68,7 @@ public final class Settlement {
      * @param inTable the transactions in the leader's table
      */
     public Optional<Horizon> nextTarget(Collection<TransactionId> inTable) {
-        boolean enabled = state.get().version() >= ClusterVersion.RETENTION;
-        target = enabled ? belowUndecided(previousBirth, inTable) : Horizon.NONE;
+        target = state.get().isReady() ? belowUndecided(previousBirth, inTable) : Horizon.NONE;
         previousBirth = Horizon.max(latestBirth, endOfLastEarlierTerm());
         return Optional.of(target).filter(this::isAboveFloor);
     }

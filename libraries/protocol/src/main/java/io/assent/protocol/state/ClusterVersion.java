@@ -6,26 +6,14 @@ package io.assent.protocol.state;
  */
 public final class ClusterVersion {
 
-    /** The formats of the releases that have no cluster version. */
+    /** The version of stored data that names none, and of a group before its first entry. */
     public static final int ORIGINAL = 0;
 
-    /** Adds checkpoints as snapshots, and acceptor cleanup that is independent of retention. */
-    public static final int RETENTION = 1;
-
-    /** Adds the catalog, with which nodes, replicas and slots can change while the cluster runs. */
-    public static final int MEMBERSHIP = 2;
-
-    /** Adds the {@link RowStore}, which holds sagas. */
-    public static final int SAGAS = 3;
-
-    /** Adds the record of a transaction's enlisted branches, with which a later leader continues it. */
-    public static final int ENLISTMENTS = 4;
-
-    /** The lowest version in which a group accepts work. */
-    public static final int MINIMUM = ENLISTMENTS;
+    /** The lowest version at which a group accepts work. Its leader raises a lower one before anything else. */
+    public static final int MINIMUM = 4;
 
     /** The highest version that this build supports. */
-    public static final int LATEST = ENLISTMENTS;
+    public static final int LATEST = 4;
 
     private ClusterVersion() {}
 

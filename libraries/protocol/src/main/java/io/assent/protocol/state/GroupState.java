@@ -87,6 +87,14 @@ public class GroupState {
         return lastTerm;
     }
 
+    /**
+     * Returns whether the group may accept work. Below the minimum version, a replica that runs release 0.0.10 would omit
+     * a part of that work from its snapshots.
+     */
+    public boolean isReady() {
+        return founded() != null && version >= ClusterVersion.MINIMUM;
+    }
+
     /** Returns the {@linkplain ClusterVersion cluster version} whose formats this group may use. */
     public int version() {
         return version;

@@ -24,9 +24,6 @@ public final class GroupStateCodec {
     /** The original format, which does not list the replicas that have stored data. */
     private static final int FORMAT_WITHOUT_HOLDERS = 1;
 
-    /** The format written for a group that was never restored from a backup, so that older versions can read it. */
-    private static final int FORMAT_WITHOUT_EARLIER_INCARNATIONS = 2;
-
     /** The last format of cluster version 0, which adds the earlier incarnations. */
     private static final int FORMAT_WITHOUT_VERSION = 3;
 
@@ -69,8 +66,7 @@ public final class GroupStateCodec {
 
     private static void write(GroupState state, RetainedFacts facts, DataOutput out) throws IOException {
         List<EarlierIncarnation> earlier = state.earlier();
-        int format = formatOf(state);
-        out.writeByte(format);
+        out.writeByte(LATEST_FORMAT);
         out.writeShort(state.group());
         LogRecord.Founded founded = state.founded();
         out.writeBoolean(founded != null);
@@ -80,7 +76,7 @@ public final class GroupStateCodec {
         out.writeLong(state.lastTerm());
         RecordFields.writeHorizon(out, state.horizon());
         RecordFields.writeAll(out, state.marks(), LogRecordCodec::writeMark);
-        RecordFields.writeAll(out, state.open(), (to, open) -> writeOpen(to, open, format));
+        RecordFields.writeAll(out, state.open(), GroupStateCodec::writeOpen);
         FactsCodec.writeKeys(out, facts);
         RecordFields.writeAll(out, state.acceptors().all().entrySet(), (to, list) -> {
             to.writeLong(list.getKey());
@@ -88,32 +84,14 @@ public final class GroupStateCodec {
         });
         FactsCodec.writeOutcomes(out, facts);
         RecordFields.writeAll(out, state.holders(), DataOutput::writeUTF);
-        if (format >= FORMAT_WITHOUT_VERSION) {
-            RecordFields.writeAll(out, earlier, (to, before) -> {
-                LogRecordCodec.writeFounded(to, before.founded());
-                to.writeLong(before.lastTerm());
-            });
-        }
-        if (format >= FORMAT_WITHOUT_CLUSTER_STATE) {
-            out.writeShort(state.version());
-            RecordFields.writeHorizon(out, state.floor());
-        }
-        if (format >= FORMAT_WITHOUT_ROWS) {
-            ClusterCodec.writeState(out, state.cluster());
-        }
-        if (format >= FORMAT_WITHOUT_ENLISTMENTS) {
-            RowCodec.writeRows(out, facts.rows());
-        }
-    }
-
-    private static int formatOf(GroupState state) {
-        if (state.version() >= ClusterVersion.SAGAS) {
-            return state.version() == ClusterVersion.SAGAS ? FORMAT_WITHOUT_ENLISTMENTS : LATEST_FORMAT;
-        }
-        if (state.version() > ClusterVersion.ORIGINAL) {
-            return state.version() == ClusterVersion.RETENTION ? FORMAT_WITHOUT_CLUSTER_STATE : FORMAT_WITHOUT_ROWS;
-        }
-        return state.earlier().isEmpty() ? FORMAT_WITHOUT_EARLIER_INCARNATIONS : FORMAT_WITHOUT_VERSION;
+        RecordFields.writeAll(out, earlier, (to, before) -> {
+            LogRecordCodec.writeFounded(to, before.founded());
+            to.writeLong(before.lastTerm());
+        });
+        out.writeShort(state.version());
+        RecordFields.writeHorizon(out, state.floor());
+        ClusterCodec.writeState(out, state.cluster());
+        RowCodec.writeRows(out, facts.rows());
     }
 
     /**
@@ -193,14 +171,12 @@ public final class GroupStateCodec {
             List<String> holders,
             int version) {}
 
-    private static void writeOpen(DataOutput out, OpenTransaction transaction, int format) throws IOException {
+    private static void writeOpen(DataOutput out, OpenTransaction transaction) throws IOException {
         RecordFields.writeId(out, transaction.id());
         out.writeByte(transaction.phase().code());
         out.writeLong(transaction.owner());
         LogRecordCodec.writeNullableMembers(out, transaction.members());
-        if (format > FORMAT_WITHOUT_ENLISTMENTS) {
-            LogRecordCodec.writeMembers(out, transaction.enlisted());
-        }
+        LogRecordCodec.writeMembers(out, transaction.enlisted());
         out.writeLong(transaction.createdAt());
         out.writeLong(transaction.deadline());
         out.writeLong(transaction.decidedAt());

@@ -86,7 +86,8 @@ public record TwoPhaseCoordinator(
                     .on(new CoordinatorEvent.Applied(adoptRecord, found.unchangedResult(), found), 0);
         }
         if (known.stream().anyMatch(m -> m.vote() == Vote.NO)) {
-            // Below cluster version 4, a NO vote stands for enlistments that only the earlier leader knew about.
+            // In a log from before cluster version 4, a NO vote stands for enlistments that only the earlier leader
+            // knew about.
             AbortReason lost = AbortReason.of(AbortReason.Code.COORDINATOR_LOST);
             return createAdopting(found, origin, List.of()).on(new CoordinatorEvent.AbortRequested(lost), 0);
         }
@@ -134,7 +135,7 @@ public record TwoPhaseCoordinator(
             return null;
         } else if (members.isEmpty()) {
             record = origin.enrolled(null);
-        } else if (origin.canLogEnlistments() && members.stream().allMatch(Member::enlistedItself)) {
+        } else if (members.stream().allMatch(Member::enlistedItself)) {
             record = origin.enlisted(members);
         } else {
             return null;

@@ -108,13 +108,7 @@ final class TwoPhaseTransition {
         if (rejection != null || !dispatched || !member.enlistedItself()) {
             return;
         }
-        Origin origin = before.origin();
-        if (origin.canLogEnlistments()) {
-            dispatch(origin.enlisted(members));
-        } else {
-            // The placeholder votes NO and its token matches no branch, so a later leader aborts.
-            dispatch(origin.enrolled(List.of(member.withWork("none", 0).withVote(Vote.NO))));
-        }
+        dispatch(before.origin().enlisted(members));
     }
 
     private void requestCommit(@Nullable List<CommitMember> branches) {

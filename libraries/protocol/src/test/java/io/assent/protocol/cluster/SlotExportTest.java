@@ -44,7 +44,7 @@ class SlotExportTest {
     private static GroupState founded(int group, List<SlotRange> slots) {
         GroupState state = new GroupState(group);
         state.apply(new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, slots), 1);
-        state.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
+        state.apply(new LogRecord.Version(ClusterVersion.MINIMUM), 1);
         return state;
     }
 

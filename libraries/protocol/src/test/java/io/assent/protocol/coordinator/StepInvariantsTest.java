@@ -9,7 +9,6 @@ import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult.Known;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.twophase.TwoPhaseCoordinator;
 import java.util.List;
@@ -29,7 +28,7 @@ class StepInvariantsTest {
     private final CoordinatorRole aborting = state(Phase.ABORTING, Known.ABORTED);
 
     private static CoordinatorRole state(Phase phase, @Nullable Known applied) {
-        Origin origin = new Origin(ID, 5, ClusterVersion.LATEST, IntentLog.OFF, 0, 30_000, null, null);
+        Origin origin = new Origin(ID, 5, IntentLog.OFF, 0, 30_000, null, null);
         return new TwoPhaseCoordinator(
                 origin, phase, List.of(A, B), true, false, false, false, applied, null, 0, Acknowledgements.NONE);
     }

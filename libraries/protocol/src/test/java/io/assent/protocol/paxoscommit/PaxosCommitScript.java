@@ -27,7 +27,6 @@ import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator.Place;
 import io.assent.protocol.state.ApplyResult;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
@@ -65,8 +64,7 @@ final class PaxosCommitScript extends CoordinatorScript<PaxosCommitScript> {
     }
 
     private static Origin origin(long term, @Nullable String key) {
-        return new Origin(
-                T, term, ClusterVersion.LATEST, IntentLog.OFF, 1_000, 30_000, key, key == null ? null : "digest");
+        return new Origin(T, term, IntentLog.OFF, 1_000, 30_000, key, key == null ? null : "digest");
     }
 
     // Starting states

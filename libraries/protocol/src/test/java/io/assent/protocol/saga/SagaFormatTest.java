@@ -3,15 +3,11 @@ package io.assent.protocol.saga;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.state.Bytes;
-import io.assent.protocol.state.ClusterVersion;
-import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.GroupStateCodec;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.LogRecordCodec;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,13 +67,7 @@ class SagaFormatTest {
     }
 
     @Test
-    void snapshotEncodesToAndDecodesFromTheFixture() throws IOException {
-        GroupState state = new GroupState(2);
-        state.apply(List.of(new LogRecord.Version(ClusterVersion.SAGAS), SagaRows.change(null, SAGA)), 1, 1);
-        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
-        GroupStateCodec.write(state, new DataOutputStream(snapshot));
-        assertThat(Bytes.of(snapshot.toByteArray())).isEqualTo(fixture(1));
-
+    void snapshotDecodesFromTheFixture() throws IOException {
         SagaRows rows = new SagaRows(GroupStateCodec.read(
                         new DataInputStream(new ByteArrayInputStream(fixture(1).toByteArray())))
                 .rows());

@@ -79,7 +79,7 @@ final class AcceptorClient {
 
     /** Writes SETTLED if the seal is complete. A leader checks this after every reply of an acceptor. */
     private void settle() {
-        if (!leader.isAlive() || node.state().version() < ClusterVersion.RETENTION) {
+        if (!leader.isAlive() || node.state().version() < ClusterVersion.MINIMUM) {
             return;
         }
         continueSealing();

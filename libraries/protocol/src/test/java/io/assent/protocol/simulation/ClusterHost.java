@@ -207,7 +207,7 @@ final class ClusterHost {
     }
 
     static boolean isInitialized(GroupState state) {
-        return state.founded() != null && state.version() >= ClusterVersion.MEMBERSHIP;
+        return state.founded() != null && state.version() >= ClusterVersion.MINIMUM;
     }
 
     private static GroupReport reportOf(ChangingReplica leader, long changed, long exported) {

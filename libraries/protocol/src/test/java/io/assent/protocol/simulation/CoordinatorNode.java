@@ -147,7 +147,7 @@ final class CoordinatorNode {
     }
 
     private void noteFloor(GroupState state) {
-        if (state.version() < ClusterVersion.RETENTION) {
+        if (state.version() < ClusterVersion.MINIMUM) {
             throw new Violation("Q9", "SETTLED was written before the cluster version was raised");
         }
         world.trace().moment("floor moved");

@@ -1,6 +1,5 @@
 package io.assent.protocol.simulation;
 
-import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Origin;
@@ -116,16 +115,6 @@ final class EnlistingMutants {
         @Override
         Step takeOver(OpenTransaction open, Origin origin, Place place) {
             return super.takeOver(open.enlisted().isEmpty() ? open : withoutMembers(open), origin, place);
-        }
-    }
-
-    static final class PlaceholderIgnored extends Hooks {
-        @Override
-        Step takeOver(OpenTransaction open, Origin origin, Place place) {
-            boolean refuses = open.phase() == OpenTransaction.Phase.ENROLLED
-                    && open.members() != null
-                    && open.members().stream().anyMatch(m -> m.vote() == Vote.NO);
-            return super.takeOver(refuses ? withoutMembers(open) : open, origin, place);
         }
     }
 

@@ -1,7 +1,5 @@
 package io.assent.protocol.simulation;
 
-import io.assent.protocol.state.ClusterVersion;
-
 /**
  * The clock, disk and HTTP faults of a run, in addition to the other faults of its {@link RunConfig}. They use a
  * separate random stream, so choosing them does not change the seed's other random choices.
@@ -13,22 +11,13 @@ import io.assent.protocol.state.ClusterVersion;
  * @param wipe how often an acceptor loses its storage; at most once per run
  * @param http the faults of business calls
  * @param upgradeAt when the cluster version is raised, or {@link #NEVER}
- * @param version the cluster version to which it is raised
  */
-record Faults(
-        double jumps,
-        long farthest,
-        boolean drifting,
-        boolean torn,
-        double wipe,
-        Http http,
-        long upgradeAt,
-        int version) {
+record Faults(double jumps, long farthest, boolean drifting, boolean torn, double wipe, Http http, long upgradeAt) {
 
     static final long NEVER = Long.MAX_VALUE;
 
     /** Disables all of these faults. */
-    static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN, NEVER, ClusterVersion.ORIGINAL);
+    static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN, NEVER);
 
     private static final long STREAM = 0x46_61_75_6c_74_73L;
     private static final long HOUR = 3_600_000;
@@ -89,26 +78,18 @@ record Faults(
         Http http = Http.of(chance);
         boolean upgrades = chance.chance(0.75);
         long upgradeAt = chance.chance(0.5) ? 0 : chance.between(500, 5_000);
-        int version = chance.chance(0.75) ? ClusterVersion.ENLISTMENTS : ClusterVersion.SAGAS;
         return new Faults(
-                jumps ? often : 0,
-                farthest,
-                drifting,
-                torn,
-                wipes ? soon : 0,
-                http,
-                upgrades ? upgradeAt : NEVER,
-                version);
+                jumps ? often : 0, farthest, drifting, torn, wipes ? soon : 0, http, upgrades ? upgradeAt : NEVER);
     }
 
     /** No faults, and a cluster version that is raised at the start. */
     static Faults upgraded() {
-        return new Faults(0, 0, false, false, 0, Http.PLAIN, 0, ClusterVersion.LATEST);
+        return new Faults(0, 0, false, false, 0, Http.PLAIN, 0);
     }
 
     /** Like {@link #upgraded}, with services that enlist their branches. */
     static Faults enlisting() {
-        return new Faults(0, 0, false, false, 0, Http.ENLISTING, 0, ClusterVersion.LATEST);
+        return new Faults(0, 0, false, false, 0, Http.ENLISTING, 0);
     }
 
     boolean upgrades() {

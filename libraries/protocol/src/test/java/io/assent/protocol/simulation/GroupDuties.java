@@ -55,7 +55,7 @@ final class GroupDuties {
             if (!ClusterHost.isInitialized(leader.state)) {
                 List<SlotRange> slots = leader.host.catalog.slots().slotsOf(group.number);
                 group.append(leader, new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, slots), leader.term);
-                group.append(leader, new LogRecord.Version(ClusterVersion.MEMBERSHIP), leader.term);
+                group.append(leader, new LogRecord.Version(ClusterVersion.MINIMUM), leader.term);
             } else if (now < paxosCommitFrom || (recordAcceptors(leader) && settle(leader))) {
                 forget(leader);
             }

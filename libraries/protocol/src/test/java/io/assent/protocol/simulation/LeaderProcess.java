@@ -198,7 +198,7 @@ final class LeaderProcess implements LeaderTable {
 
     Origin origin(TransactionId id, long createdAt, long deadline, @Nullable String key) {
         String digest = key == null ? null : "d";
-        return new Origin(id, term, state().version(), world.config().intent(), createdAt, deadline, key, digest);
+        return new Origin(id, term, world.config().intent(), createdAt, deadline, key, digest);
     }
 
     Entry adopt(Step step) {

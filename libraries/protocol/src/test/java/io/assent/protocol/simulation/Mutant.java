@@ -107,7 +107,6 @@ enum Mutant {
     M72("L9", "a call is answered though its branch could not be enlisted", EnlistingMutants.IgnoresEnlistFailure::new),
     M73("L9", "a branch is enlisted after its call was answered", EnlistingMutants.EnlistsLate::new),
     M75("L9", "an enlistment is forgotten before the commit", EnlistingMutants.EnlistmentForgotten::new),
-    M76("L12", "a later leader ignores the placeholder of version 3", EnlistingMutants.PlaceholderIgnored::new),
     M77("L12", "an enlistment is answered before the log has it", EnlistingMutants.EarlyEnlistReply::new),
     M78("L9", "a branch enlists itself with the calls that it counted", EnlistingMutants.CallsOfItsOwn::new),
     M80(

@@ -4,6 +4,7 @@ import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.Forgetting;
 import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.simulation.LeaderProcess.Entry;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -36,8 +37,8 @@ final class RetentionTask {
         }
         scheduler.after(scheduler.between(50, 600), "settle", this::settle);
         Faults faults = world.config().faults();
-        if (node.state().version() < faults.version() && scheduler.now() >= faults.upgradeAt()) {
-            leader.append(new LogRecord.Version(faults.version()));
+        if (node.state().version() < ClusterVersion.MINIMUM && scheduler.now() >= faults.upgradeAt()) {
+            leader.append(new LogRecord.Version(ClusterVersion.MINIMUM));
         }
         if (world.config().mix().paxos() > 0) {
             leader.acceptorClient().startSettling();

@@ -4,7 +4,6 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.paxoscommit.Tally;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.List;
@@ -97,9 +96,6 @@ final class TransactionTruth {
         OpenTransaction open = state.open(id);
         if (open == null || open.phase() != OpenTransaction.Phase.ENROLLED || open.members() != null) {
             return;
-        }
-        if (!open.enlisted().isEmpty() && state.version() < ClusterVersion.ENLISTMENTS) {
-            throw violation("L12", "ENLIST was written before the cluster version was raised");
         }
         for (Member confirmed : enlisted.values()) {
             if (!open.enlisted().contains(confirmed)) {

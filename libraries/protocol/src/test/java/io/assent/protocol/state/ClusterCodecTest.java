@@ -99,10 +99,10 @@ class ClusterCodecTest {
     }
 
     @Test
-    void format5SnapshotEncodesToAndDecodesFromThePinnedBytes() {
+    void format5SnapshotDecodesFromThePinnedBytes() {
         GroupState state = new GroupState(0);
         List.of(
-                        new LogRecord.Version(ClusterVersion.MEMBERSHIP),
+                        new LogRecord.Version(2),
                         new LogRecord.CatalogChanged(CATALOG),
                         PLACED,
                         new LogRecord.Imported(new SlotPart(4, new SlotRange(0, 2)), null, List.of(), true),
@@ -122,7 +122,6 @@ class ClusterCodecTest {
                 "01" + PART_BYTES + "01" + int64(4) + "00000002", // Released, acquired
                 "01" + PART_BYTES + text("k") + HOMES_BYTES);
 
-        assertThat(HexFormat.of().formatHex(GroupStates.encode(state))).isEqualTo(pinned);
         GroupState restored = GroupStates.decode(HexFormat.of().parseHex(pinned));
         assertThat(restored.cluster()).isEqualTo(state.cluster());
         assertThat(restored.findByKey("k")).isEqualTo(new GroupState.KeyedBegin(KEY.transaction(), ""));

@@ -44,23 +44,22 @@ class EnlistmentFormatTest {
 
     @Test
     void snapshotEncodesToAndDecodesFromTheFixture() throws IOException {
-        GroupState state = stateAt(ClusterVersion.ENLISTMENTS);
+        GroupState state = stateAt(ClusterVersion.MINIMUM);
         state.apply(RECORD, 1);
         assertThat(Bytes.of(GroupFixtures.snapshot(state))).isEqualTo(fixture(1));
 
         GroupState restored = GroupFixtures.restored(fixture(1).toByteArray());
 
-        assertThat(restored.version()).isEqualTo(ClusterVersion.ENLISTMENTS);
+        assertThat(restored.version()).isEqualTo(ClusterVersion.MINIMUM);
         assertThat(restored.open()).containsExactlyElementsOf(state.open());
         assertThat(GroupFixtures.open(restored, ACTIVE).enlisted()).isEqualTo(BRANCHES);
     }
 
     /** The third line of the fixture was written by a release that supports only version 3. */
     @Test
-    void snapshotOfVersion3KeepsItsFormat() throws IOException {
-        GroupState state = stateAt(ClusterVersion.SAGAS);
+    void readsASnapshotOfVersion3() throws IOException {
+        GroupState state = stateAt(3);
 
-        assertThat(Bytes.of(GroupFixtures.snapshot(state))).isEqualTo(fixture(2));
         assertThat(GroupFixtures.restored(fixture(2).toByteArray()).open()).containsExactlyElementsOf(state.open());
     }
 
@@ -70,7 +69,7 @@ class EnlistmentFormatTest {
         assertThat(Bytes.of(LogRecordCodec.encode(List.of(new LogRecord.Enlisted(ACTIVE, branches, 1_000, 31_000)))))
                 .isEqualTo(fixture(3));
 
-        GroupState replayed = stateAt(ClusterVersion.ENLISTMENTS);
+        GroupState replayed = stateAt(ClusterVersion.MINIMUM);
         replayed.apply(LogRecordCodec.decode(fixture(3).toByteArray()).getFirst(), 1);
 
         assertThat(Bytes.of(GroupFixtures.snapshot(replayed))).isEqualTo(fixture(4));

@@ -26,8 +26,12 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,12 +99,22 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void format1SnapshotDecodesToTheSameStateAsItsFormat2Equivalent() {
-        byte[] second = snapshot(founded());
+    void readsTheThreeFormatsOfClusterVersion0() throws IOException {
+        List<byte[]> fixtures = Files.readAllLines(Path.of("src/test/resources/version-0-formats.hex")).stream()
+                .map(HexFormat.of()::parseHex)
+                .toList();
+        byte[] second = fixtures.getFirst();
         byte[] first = Arrays.copyOf(second, second.length - Integer.BYTES);
         first[0] = 1;
+        GroupState state = founded();
+        assertThat(snapshot(restored(first))).isEqualTo(snapshot(state));
+        assertThat(snapshot(restored(second))).isEqualTo(snapshot(state));
 
-        assertThat(snapshot(restored(first))).isEqualTo(second);
+        LogRecord.Founded earlier = state.founded();
+        state.restoreAs(new LogRecord.Founded(
+                earlier.incarnation() + 1, earlier.key(), earlier.incarnation(), earlier.slots()));
+
+        assertThat(snapshot(restored(fixtures.getLast()))).isEqualTo(snapshot(state));
     }
 
     @Test

@@ -72,7 +72,7 @@ class LogRecordCodecTest {
                 new LogRecord.HeuristicReported(T, "a", HeuristicKind.HAZARD),
                 new LogRecord.HeuristicResolved(T, "a", "olga"),
                 new LogRecord.Holders(List.of("n1", "n2~0123456789")),
-                new LogRecord.Version(ClusterVersion.RETENTION),
+                new LogRecord.Version(1),
                 new LogRecord.Settled(new Horizon(5, 7)),
                 new LogRecord.Settled(Horizon.endOf(0xffff_ffffL)),
                 new LogRecord.Forgotten(

@@ -37,7 +37,7 @@ class PaxosCommitFloorTest {
 
     @BeforeEach
     void settle() {
-        state.apply(new LogRecord.Version(ClusterVersion.RETENTION), TERM);
+        state.apply(new LogRecord.Version(ClusterVersion.MINIMUM), TERM);
         state.apply(acceptors(1, 2, 3), TERM);
         state.apply(commit(COMMITTED), TERM);
         state.apply(new LogRecord.Settled(Horizon.of(ABSENT)), TERM);

@@ -116,9 +116,6 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         takeOver(new LogRecord.HeuristicReported(id, "a", HeuristicKind.COMMIT));
         if (protocol == Protocol.TWO_PHASE) {
             takeOver(new LogRecord.OnePhase(id, a, 0, 0));
-            Origin earlier = new Origin(id, BIRTH_TERM, ClusterVersion.SAGAS, IntentLog.BEGIN, 0, 0, null, null);
-            reach(CoordinatorWorld.of(
-                    founded(SlotRange.SLOTS - 1), TwoPhaseCoordinator.begin(earlier), AcceptorGroup.NOT_ASKED));
         }
     }
 
@@ -156,7 +153,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     }
 
     private Origin origin(long term, IntentLog intent, @Nullable String key) {
-        return new Origin(id, term, ClusterVersion.LATEST, intent, 0, 0, key, key == null ? null : "digest");
+        return new Origin(id, term, intent, 0, 0, key, key == null ? null : "digest");
     }
 
     private LogRecord enrolled(@Nullable List<Member> members) {

@@ -22,7 +22,6 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.TransactionStatus;
@@ -62,7 +61,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     private static Origin origin(long term) {
-        return new Origin(T, term, ClusterVersion.LATEST, IntentLog.OFF, 1_000, 30_000, null, null);
+        return new Origin(T, term, IntentLog.OFF, 1_000, 30_000, null, null);
     }
 
     private static CoordinatorRole begin() {

@@ -5,7 +5,6 @@ import static io.assent.protocol.twophase.TwoPhaseScript.B;
 import static io.assent.protocol.twophase.TwoPhaseScript.DEADLINE;
 import static io.assent.protocol.twophase.TwoPhaseScript.T;
 import static io.assent.protocol.twophase.TwoPhaseScript.begun;
-import static io.assent.protocol.twophase.TwoPhaseScript.begunAtVersion3;
 import static io.assent.protocol.twophase.TwoPhaseScript.begunWithKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,9 +14,13 @@ import io.assent.protocol.CommitMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.IntentLog;
+import io.assent.protocol.coordinator.Origin;
 import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.coordinator.Step;
+import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -232,34 +235,19 @@ class EnlistmentLogTest {
                 .expectMembers(SELF_A, SELF_B);
     }
 
-    // Cluster version 3
-
     @Test
-    void version3LogsAPlaceholderThatMakesALaterLeaderAbort() {
-        TwoPhaseScript script =
-                begunAtVersion3(IntentLog.BEGIN).applyNextRecord().enlist(SELF_A);
+    void placeholderInALogOfClusterVersion3MakesALeaderAbort() {
+        GroupState state = new GroupState(TestIds.GROUP);
+        state.apply(new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, List.of()), 1);
+        state.apply(
+                new LogRecord.Enrolled(
+                        T, List.of(A.withWork("none", 0).withVote(Vote.NO)), 1_000, DEADLINE, null, null),
+                T.birthTerm());
+        Origin origin = new Origin(T, T.birthTerm() + 1, IntentLog.OFF, 1_000, DEADLINE, null, null);
 
-        assertThat(script.record())
-                .isEqualTo(new LogRecord.Enrolled(
-                        T, List.of(A.withWork("none", 0).withVote(Vote.NO)), 1_000, DEADLINE, null, null));
-        script.applyNextRecord().changeLeader().expectActions("log ABORTED").expectAbortReason(Code.COORDINATOR_LOST);
-    }
+        Step step = TwoPhaseCoordinator.takeOver(state.open(T), origin);
 
-    @Test
-    void version3CommitsDespiteThePlaceholderIfTheLeaderStays() {
-        begunAtVersion3(IntentLog.BEGIN)
-                .applyNextRecord()
-                .enlist(SELF_A)
-                .applyNextRecord()
-                .expectNoActions()
-                .expectMembers(SELF_A)
-                .commit()
-                .expectActions("log ENROLL with members", "send PREPARE a");
-    }
-
-    @Test
-    void version3CannotPassOnAnEnlistedBranch() {
-        assertThat(begunAtVersion3(IntentLog.PREPARE).enlist(SELF_A).role().handOver())
-                .isNull();
+        assertThat(step.append()).singleElement().isInstanceOf(LogRecord.Aborted.class);
+        assertThat(step.next().reason().code()).isEqualTo(Code.COORDINATOR_LOST);
     }
 }

@@ -19,7 +19,6 @@ import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
@@ -52,11 +51,6 @@ final class TwoPhaseScript extends CoordinatorScript<TwoPhaseScript> {
 
     static TwoPhaseScript begunWithKey(String key) {
         return begun(origin(BIRTH_TERM, IntentLog.OFF, key));
-    }
-
-    /** Begins a transaction in a cluster whose version does not have the record ENLIST yet. */
-    static TwoPhaseScript begunAtVersion3(IntentLog intent) {
-        return begun(new Origin(T, BIRTH_TERM, ClusterVersion.SAGAS, intent, 1_000, DEADLINE, null, null));
     }
 
     private static TwoPhaseScript begun(Origin origin) {
@@ -120,7 +114,7 @@ final class TwoPhaseScript extends CoordinatorScript<TwoPhaseScript> {
     }
 
     static Origin origin(long term, IntentLog intent, @Nullable String key) {
-        return new Origin(T, term, ClusterVersion.LATEST, intent, 1_000, DEADLINE, key, key == null ? null : "digest");
+        return new Origin(T, term, intent, 1_000, DEADLINE, key, key == null ? null : "digest");
     }
 
     @Override

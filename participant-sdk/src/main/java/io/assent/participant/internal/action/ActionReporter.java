@@ -55,8 +55,7 @@ public final class ActionReporter extends PeriodicReporter {
         } catch (RuntimeException e) {
             if (warnings.tryAcquire()) {
                 LOG.warn(
-                        "Failed to report troubled actions, so the console may not show them. Coordinators of"
-                                + " earlier releases do not accept these reports: participant={} cause={}",
+                        "Failed to report troubled actions, so the console may not show them: participant={} cause={}",
                         worker.participant(),
                         e.toString());
             }

@@ -73,8 +73,7 @@ final class TransactionHeaders {
      *     its branch while it works, instead of afterwards
      */
     void describeExpectations(HttpHeaders headers, boolean required) {
-        // The presence of this header asks for Assent-Branch, with an end marker, in every response. The value matters
-        // only to earlier releases, which expect this one.
+        // The presence of this header asks for Assent-Branch, with an end marker, in every response.
         headers.set(Headers.PATH, "unproven");
         setOrRemove(headers, Headers.REQUIRED, required ? HeaderValues.TRUE : "");
     }

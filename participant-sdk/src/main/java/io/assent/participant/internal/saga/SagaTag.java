@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Names the saga that a response is about, without revealing its URL. The caller sends the tag, and the called service
  * repeats it in {@value SagaCall#EFFECTS_HEADER}.
  *
- * <p>A caller of an earlier release would read the repeated tag as an unknown effect. The request header therefore also
- * has the call's ID, which no longer matches if such a service copies the header to a call of its own.
+ * <p>The request header also has the call's ID, which no longer matches if such a service copies the header to a call of its own.
  */
 public record SagaTag(String value) {
 

@@ -8,15 +8,19 @@ import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.filter.JavadocLikePackageFilter;
+import japicmp.model.FinalModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiChangeStatus;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiCompatibilityChangeType;
 import japicmp.model.JApiParameter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -70,19 +74,22 @@ class PublicApiTest {
         if (type.getChangeStatus() == JApiChangeStatus.REMOVED) {
             return Stream.of(name);
         }
-        Stream<String> own = isIncompatible(type) ? Stream.of(name) : Stream.empty();
-        Stream<String> fields = type.getFields().stream()
-                .filter(PublicApiTest::isIncompatible)
-                .map(field -> name + "#" + field.getName());
+        // Nobody can have extended a final class, so it may become abstract.
+        boolean wasFinal = type.getFinalModifier().getOldModifier().orElse(null) == FinalModifier.FINAL;
+        Set<JApiCompatibilityChangeType> harmless = wasFinal
+                ? Set.of(
+                        JApiCompatibilityChangeType.CLASS_NOW_ABSTRACT, JApiCompatibilityChangeType.METHOD_NOW_ABSTRACT)
+                : Set.of();
+        Predicate<JApiCompatibility> incompatible = element -> element.getCompatibilityChanges().stream()
+                .filter(change -> !harmless.contains(change.getType()))
+                .anyMatch(change -> !change.isBinaryCompatible() || !change.isSourceCompatible());
+        Stream<String> own = incompatible.test(type) ? Stream.of(name) : Stream.empty();
+        Stream<String> fields =
+                type.getFields().stream().filter(incompatible).map(field -> name + "#" + field.getName());
         Stream<String> behaviors = Stream.concat(type.getConstructors().stream(), type.getMethods().stream())
-                .filter(PublicApiTest::isIncompatible)
+                .filter(incompatible)
                 .map(behavior -> name + "#" + signatureOf(behavior));
         return Stream.concat(own, Stream.concat(fields, behaviors));
-    }
-
-    private static boolean isIncompatible(JApiCompatibility element) {
-        return element.getCompatibilityChanges().stream()
-                .anyMatch(change -> !change.isBinaryCompatible() || !change.isSourceCompatible());
     }
 
     private static String signatureOf(JApiBehavior behavior) {

@@ -41,7 +41,7 @@ class RollingUpgradeIT {
         cluster = new UpgradeCluster(directory, 3);
     }
 
-    private void startUnderLoad(int version) {
+    private void startUnderLoad(int version) throws IOException {
         cluster.startAll(released);
         load = new KeyedLoad(cluster.nodes());
         load.start();
@@ -50,7 +50,7 @@ class RollingUpgradeIT {
     }
 
     @Test
-    void keepsOutcomesThroughUpgradeAndRollback() {
+    void keepsOutcomesThroughUpgradeAndRollback() throws IOException {
         startUnderLoad(ClusterVersion.MINIMUM);
 
         replaceAll(released, current);

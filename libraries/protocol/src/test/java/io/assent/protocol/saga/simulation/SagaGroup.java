@@ -63,7 +63,7 @@ final class SagaGroup {
 
     SagaGroup(SagaSimulation simulation) {
         this.simulation = simulation;
-        committed.apply(new LogRecord.Version(ClusterVersion.SAGAS), term);
+        committed.apply(new LogRecord.Version(ClusterVersion.MINIMUM), term);
         takeSnapshot();
     }
 

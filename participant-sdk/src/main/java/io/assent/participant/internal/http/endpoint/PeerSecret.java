@@ -15,7 +15,7 @@ import org.springframework.http.HttpHeaders;
  * contains a token that is derived from the secret and valid only at the addressed endpoint.
  *
  * @param sharedWithAll whether every service has this secret anyway. The secret itself is then sent and accepted as
- *     well, which earlier versions of the SDK require.
+ *     well, which a participant without the SDK may require.
  */
 public record PeerSecret(RotatingSecret secret, boolean sharedWithAll) {
 

@@ -171,7 +171,7 @@ public final class BranchPermit {
 
     /**
      * Counts the transaction's other branches, by the longer of two lists. {@code live} normally has all open branches.
-     * A caller of an earlier release lists only the branches that wait for its call, which are in {@code waiting}.
+     * If that list was too long for its header, only the branches that wait for this call are known.
      */
     private static int countOtherBranches() {
         TransactionContext context = TransactionContext.current();

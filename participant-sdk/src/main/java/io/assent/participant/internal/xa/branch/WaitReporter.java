@@ -126,8 +126,8 @@ public final class WaitReporter extends PeriodicReporter {
         }
         if (isRunning() && warnings.tryAcquire()) {
             LOG.warn(
-                    "Failed to report lock waits, so a deadlock between services may last until a timeout."
-                            + " Coordinators of earlier releases do not accept these reports: participant={} cause={}",
+                    "Failed to report lock waits, so a deadlock between services may last until a timeout:"
+                            + " participant={} cause={}",
                     participant,
                     failure.toString());
         }
