@@ -709,7 +709,7 @@ PATCH /v1/cluster:
     invalid-request: No field is set, a value is out of range, or `version` is combined with another field.
     cluster-conflict: >-
       A node does not respond or does not support the version, the version or the number of groups would decrease, or
-      there are too few nodes for the replicas. `groups` and `replicas` also require cluster version 2. `detail` names
+      there are too few nodes for the replicas. `detail` names
       the obstacle.
     no-quorum: >-
       For `groups` and `replicas`: group 0 has no leader.

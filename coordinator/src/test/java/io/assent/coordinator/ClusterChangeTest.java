@@ -144,15 +144,14 @@ class ClusterChangeTest {
     }
 
     @Test
-    void atAVersionAboveTheMinimumAddsOnlyANodeThatHasPersistedIt() {
-        group.apply(new LogRecord.Version(ClusterVersion.MINIMUM + 1), FakeGroup.TERM);
+    void addsOnlyANodeThatHasPersistedTheVersion() {
         otherHosts();
-        otherPersists(ClusterVersion.MINIMUM);
+        otherPersists(2);
 
-        assertThat(detailOf(register())).contains("The cluster has version 5, which node n2 has not persisted");
+        assertThat(detailOf(register())).contains("The cluster has version 4, which node n2 has not persisted");
         assertThat(states(layoutIn(api.get(LAYOUT)))).containsExactly("ACTIVE");
 
-        otherPersists(ClusterVersion.MINIMUM + 1);
+        otherPersists(ClusterVersion.MINIMUM);
         register().expect(202);
         api.post(NODES + "/n2/drain", "").expect(202);
         api.delete(NODES + "/n2").expect(202);

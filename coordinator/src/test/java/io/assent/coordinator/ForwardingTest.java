@@ -308,7 +308,8 @@ class ForwardingTest {
                 .willReturn(okJson("{\"leads\":[0],\"found\":{\"more\":true,\"transactions\":[{\"id\":\"" + id
                         + "\",\"state\":\"ACTIVE\",\"group\":0,\"term\":7,"
                         + "\"createdAt\":\"2026-01-31T12:00:00.123Z\",\"later\":1}]},"
-                        + "\"copied\":{\"more\":false,\"transactions\":[]}}")));
+                        + "\"copied\":{\"more\":false,\"transactions\":[]},"
+                        + "\"past\":{\"more\":false,\"cutOff\":false,\"transactions\":[]}}")));
 
         Api.Reply reply = send("/v1/transactions?state=ACTIVE&limit=1", "GET").expect(200);
 
@@ -342,7 +343,8 @@ class ForwardingTest {
         OTHER.stubFor(get(urlPathEqualTo("/v1/transactions"))
                 .withHeader("Accept", absent())
                 .willReturn(okJson("{\"leads\":[0],\"found\":{\"more\":false,\"transactions\":[]},"
-                        + "\"copied\":{\"more\":false,\"transactions\":[]}}")));
+                        + "\"copied\":{\"more\":false,\"transactions\":[]},"
+                        + "\"past\":{\"more\":false,\"cutOff\":false,\"transactions\":[]}}")));
 
         assertThat(send("/v1/transactions", "GET", "Accept", "text/csv")
                         .expect(200)
@@ -421,17 +423,5 @@ class ForwardingTest {
                 .untilAsserted(() -> assertThat(OTHER.getAllServeEvents())
                         .extracting(event -> event.getRequest().getBodyAsString())
                         .contains(body.replace('\'', '"')));
-    }
-
-    @Test
-    void refusesAPauseIfTheLeaderRunsAReleaseWithoutPauses() {
-        OTHER.stubFor(post("/v1/cluster/pause")
-                .willReturn(aResponse()
-                        .withStatus(404)
-                        .withHeader("Content-Type", "application/problem+json")
-                        .withBody("{\"status\":404,\"title\":\"Not Found\"}")));
-
-        assertThat(send("/v1/pauses", "").expect(ProblemType.PAUSE_REFUSED).text("/detail"))
-                .contains("Upgrade all coordinators");
     }
 }

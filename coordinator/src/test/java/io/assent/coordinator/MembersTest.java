@@ -24,7 +24,8 @@ class MembersTest {
         group.log().setMembers(null, "n1", "n2");
 
         Api.Reply left = api.post(PATH, "{'group':0,'node':'n1'}").expect(200);
-        api.post(PATH, "{'group':0,'node':'n1','replica':'n1~0123456789'}").expect(200);
+        api.post(PATH + "?version=4", "{'group':0,'node':'n1','replica':'n1~0123456789'}")
+                .expect(200);
 
         assertThat(left.response().body()).isEqualTo("{\"group\":0,\"members\":[\"n1\",\"n2\"],\"obstacle\":null}");
         assertThat(group.log().membershipRequests()).containsExactly("n1 null", "n1 n1~0123456789");

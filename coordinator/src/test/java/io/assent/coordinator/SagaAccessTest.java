@@ -49,13 +49,11 @@ class SagaAccessTest {
 
     static final String SECRET = "0123456789abcdef0123456789abcdef";
 
-    private final FakeGroup group;
     private final Api api;
     private final Lra lra;
     private final LraParticipant shop = new LraParticipant();
 
-    SagaAccessTest(FakeGroup group, Api api) {
-        this.group = group;
+    SagaAccessTest(Api api) {
         this.api = api;
         this.lra = new Lra(api);
     }

@@ -3,6 +3,7 @@ package io.assent.coordinator.leader;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ClusterNode;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.util.Collections;
@@ -105,7 +106,7 @@ public interface Log {
      * the loss of another node's data yet.
      */
     default boolean awaitsAcceptorReplacement() {
-        return state().isReady()
+        return state().version() >= ClusterVersion.MINIMUM
                 && state().acceptors().above(state().floor()).values().stream().anyMatch(this::canRetireLostAcceptor);
     }
 

@@ -19,7 +19,7 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of a group on disk: a single file at cluster version 0, and a {@link Checkpoint} at later versions.
+ * A snapshot of a group on disk: a {@link Checkpoint}, or a single file that was written at cluster version 0.
  *
  * <p>Ratis opens the files of a transfer one by one and does not report when the transfer ends. It does call {@link
  * #getFiles} for every chunk, from which {@link #isInTransfer} concludes that the snapshot is still needed.

@@ -250,6 +250,7 @@ class LeaderPauseTest {
     @Tag("C3")
     void refusesIfTheFloorCannotPassEarlierAcceptors() {
         electLeaderAfterATermWithAcceptors();
+        fixture.acceptors.unresponsive.addAll(fixture.acceptors.all.keySet());
 
         CompletableFuture<LeaderResponse> pause = pause(1);
         fixture.runFor(MAX_WAIT);

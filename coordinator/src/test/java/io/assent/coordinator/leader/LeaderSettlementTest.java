@@ -56,8 +56,6 @@ class LeaderSettlementTest {
         fixture.acceptors.stores.values().forEach(AcceptorStore::close);
     }
 
-    private void upgrade() {}
-
     private TransactionId begin(Protocol protocol) {
         CompletableFuture<LeaderResponse> response = fixture.requestBegin(
                 new Group.Begin(protocol, Duration.ofHours(1).toMillis(), Transaction.Description.NONE, null, null));
@@ -119,7 +117,6 @@ class LeaderSettlementTest {
 
     @Test
     void writesNoSettledRecordWithoutPaxosCommitTransactions() {
-        upgrade();
         assertThat(fixture.abort(begin(Protocol.TWO_PHASE))).isDone();
         run(5);
         assertThat(settledRecords()).isEmpty();
@@ -127,15 +124,9 @@ class LeaderSettlementTest {
     }
 
     @Test
-    void writesOneSettledRecordAndOnlyAfterTheClusterVersionIsRaised() {
+    void writesOneSettledRecordForOneTransaction() {
         TransactionId id = commit();
-        fixture.acceptors.requests.clear();
-        run(5);
-        assertThat(settledRecords()).isEmpty();
-        assertThat(fixture.acceptors.requests).isEmpty();
-
-        upgrade();
-        run(1);
+        run(2);
         fixture.acceptors.requests.clear();
         assertThat(fixture.abort(begin(Protocol.TWO_PHASE))).isDone();
         run(5);
@@ -145,7 +136,6 @@ class LeaderSettlementTest {
 
     @Test
     void onlyAnUndecidedPaxosTransactionBlocksAcceptorCleanup() {
-        upgrade();
         begin(Protocol.TWO_PHASE);
         TransactionId unacknowledged = choose(begin(Protocol.PAXOS_COMMIT));
         TransactionId slow = begin(Protocol.PAXOS_COMMIT);
@@ -164,7 +154,6 @@ class LeaderSettlementTest {
 
     @Test
     void acceptorCleanupWaitsUntilTheOutcomeIsLoggedAndAMajorityResponds() {
-        upgrade();
         TransactionId id = choose(begin(Protocol.PAXOS_COMMIT));
         tick();
         tick();
@@ -182,7 +171,6 @@ class LeaderSettlementTest {
 
     @Test
     void abortsATransactionWhoseVotesReachedOnlyAnAcceptorThatMissedTheCleanup() {
-        upgrade();
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
         assertThat(requestCommit(id)).isNotDone();
         assertThat(vote(3, id)).isInstanceOf(AcceptorReply.VotesAccepted.class);
@@ -211,7 +199,6 @@ class LeaderSettlementTest {
 
     @Test
     void readsAndExpiresOutcomesOfASettledTermWithoutContactingAcceptors() {
-        upgrade();
         TransactionId id = commit();
         run(6);
         fixture.electNewLeader(2);
@@ -231,7 +218,6 @@ class LeaderSettlementTest {
 
     @Test
     void acceptorCleanupOfAWholeTermDoesNotMoveTheRetentionHorizonToTheTermsEnd() {
-        upgrade();
         commit();
         fixture.electNewLeader(2);
         fixture.applyAll();
@@ -279,17 +265,11 @@ class LeaderSettlementTest {
     void acceptorDiskAndHeapUsageStayBoundedUnderSteadyLoad(@TempDir Path directory) throws IOException {
         openStores(directory);
         List<TransactionId> committed = new ArrayList<>();
-        for (int round = 0; round < 20; round++) {
-            commitForOneInterval(round, committed);
-        }
-        long backlog = segmentBytes(directory);
-        assertThat(backlog).as("bytes at version 0").isGreaterThan(3 * 10 * SEGMENT_BYTES);
 
-        upgrade();
         long most = 0;
-        for (int round = 20; round < 80; round++) {
+        for (int round = 0; round < 80; round++) {
             commitForOneInterval(round, committed);
-            if (round >= 23) {
+            if (round >= 3) {
                 most = Math.max(most, segmentBytes(directory));
                 for (AcceptorStore store : fixture.acceptors.stores.values()) {
                     assertThat(store.transactions()).isZero();

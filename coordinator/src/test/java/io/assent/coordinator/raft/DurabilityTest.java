@@ -80,8 +80,7 @@ class DurabilityTest {
             eventually()
                     .ignoreException(UncheckedIOException.class)
                     .untilAsserted(
-                            () -> assertThat(snapshots(cluster.dataDir(1)).filter(file -> !file.endsWith(".md5")))
-                                    .hasSizeBetween(1, 2));
+                            () -> assertThat(snapshots(cluster.dataDir(1))).hasSizeBetween(1, 2));
             byte[] before = LogCluster.bytes(node, 0);
             cluster.kill(1);
 
@@ -130,10 +129,8 @@ class DurabilityTest {
             Node node = cluster.node(1);
             await().atMost(MAX_WAIT).until(() -> node.log(0).machine().getLatestSnapshot() != null);
             cluster.stop(1);
-            for (String name : snapshots(cluster.dataDir(1))
-                    .filter(file -> !file.endsWith(".md5"))
-                    .toList()) {
-                Path file = Path.of(name);
+            for (String name : snapshots(cluster.dataDir(1)).toList()) {
+                Path file = Path.of(name, "CURRENT");
                 byte[] bytes = Files.readAllBytes(file);
                 bytes[bytes.length / 2] ^= 1;
                 Files.write(file, bytes);
@@ -193,12 +190,7 @@ class DurabilityTest {
 
     private static Stream<String> snapshots(Path dataDir) {
         try (Stream<Path> walk = Files.walk(dataDir.resolve("raft"))) {
-            return walk
-                    .filter(Files::isRegularFile)
-                    .filter(file -> file.getParent().endsWith("sm"))
-                    .map(Path::toString)
-                    .toList()
-                    .stream();
+            return walk.filter(file -> file.getParent().endsWith("sm")).map(Path::toString).toList().stream();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -96,8 +96,8 @@ class CredentialsTest {
         Credentials credentials = TestSecurity.credentials("participant-hosts." + key + "=other, bank");
 
         assertThat(credentials.forParticipants(SHOP, List.of(participant))).isEmpty();
-        assertThat(credentials.forParticipants(BANK, List.of(participant))).hasSize(2);
-        assertThat(credentials.forParticipants(SHOP, List.of("shop"))).hasSize(2);
+        assertThat(credentials.forParticipants(BANK, List.of(participant))).hasSize(1);
+        assertThat(credentials.forParticipants(SHOP, List.of("shop"))).hasSize(1);
     }
 
     @Test

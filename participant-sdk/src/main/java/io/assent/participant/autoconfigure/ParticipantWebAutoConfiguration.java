@@ -85,7 +85,7 @@ public final class ParticipantWebAutoConfiguration {
     }
 
     private static BranchEndpoint endpoint(ParticipantBeans participant, ParticipantMessages messages) {
-        return new BranchEndpoint(messages::answer, authentication(participant, participant.endpointSuffix()));
+        return new BranchEndpoint(messages, authentication(participant, participant.endpointSuffix()));
     }
 
     /**

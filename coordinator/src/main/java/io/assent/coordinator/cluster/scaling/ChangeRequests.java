@@ -100,19 +100,16 @@ public final class ChangeRequests {
                         "Node " + id + " has data that does not belong to this cluster. Start it"
                                 + " with an empty data directory and assent.cluster.join.");
             }
+            ClusterRequests.requireFounders(catalog, id, survey);
             requireVersionAt(id, url);
             return ClusterRequests.register(catalog, report.node());
         });
     }
 
-    /** Has a registering node persist the cluster version. Every node that can register has the minimum. */
+    /** Has a registering node persist the cluster version. */
     private void requireVersionAt(String id, String url) {
         int version = logs.of(0).map(log -> log.state().version()).orElse(ClusterVersion.LATEST);
-        if (version > ClusterVersion.MINIMUM
-                && client.persistVersion(url, version)
-                                .exceptionally(failure -> 0)
-                                .join()
-                        < version) {
+        if (client.persistVersion(url, version).exceptionally(failure -> 0).join() < version) {
             throw new UnsafeRequestException("The cluster has version " + version + ", which node " + id
                     + " has not persisted. Start it with a release that supports this version.");
         }

@@ -3,6 +3,7 @@ package io.assent.coordinator.paxos.network;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -78,7 +79,8 @@ final class AcceptorMaintenance {
     /** Returns whether the acceptor has records above the group's floor. */
     private static boolean isFloorDue(OwnAcceptor acceptor, GroupState state) {
         TransactionId newest = acceptor.newestTransaction();
-        return newest != null
+        return state.version() >= ClusterVersion.MINIMUM
+                && newest != null
                 && state.isOfThisIncarnation(newest)
                 && !state.floor().covers(newest);
     }

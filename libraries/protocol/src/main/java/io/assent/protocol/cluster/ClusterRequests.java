@@ -48,6 +48,17 @@ public final class ClusterRequests {
                 : catalog;
     }
 
+    /**
+     * Makes a configured node wait for the others before its registration stores the first catalog. Afterwards, a node
+     * that starts for the first time would be taken for one that has lost its data.
+     */
+    public static void requireFounders(Catalog catalog, String registering, Survey survey) {
+        List<String> silent = survey.silent(catalog);
+        require(
+                catalog.isStored() || catalog.node(registering).isEmpty() || silent.isEmpty(),
+                "The replicas are spread over the zones once the nodes " + silent + " respond. Start them.");
+    }
+
     /** Adds a node, or updates the replica id, URL or zone of a listed one. */
     public static Catalog register(Catalog catalog, ClusterNode node) {
         for (ClusterNode other : catalog.withoutNode(node.id()).nodes()) {

@@ -177,7 +177,7 @@ public sealed interface LogRecord {
 
     /**
      * Advances the floor (Q9). Every PAXOS_COMMIT transaction born at or before it either has its outcome in the log or
-     * can never commit, so the acceptors no longer need it. Requires {@link ClusterVersion#RETENTION}.
+     * can never commit, so the acceptors no longer need it.
      *
      * @param floor the new floor; ignored unless it is above the current one
      */
@@ -192,7 +192,7 @@ public sealed interface LogRecord {
      */
     record Forgotten(Horizon horizon, BirthMark mark) implements LogRecord {}
 
-    /** A record that changes the {@link ClusterState}. Requires {@link ClusterVersion#MEMBERSHIP}. */
+    /** A record that changes the {@link ClusterState}. */
     sealed interface OfCluster extends LogRecord {}
 
     /** Replaces the catalog in group 0. Applies only if the epoch is the next one. */
@@ -234,7 +234,7 @@ public sealed interface LogRecord {
 
     /**
      * Changes rows of the {@link RowStore} if one row still has the expected value. The record must change that value,
-     * so that a repeated or outdated record has no effect. Requires {@link ClusterVersion#SAGAS}.
+     * so that a repeated or outdated record has no effect.
      *
      * @param guard the key of the row that decides whether the record applies
      * @param expected the bytes with which that row's value must start, or none if the row must not exist

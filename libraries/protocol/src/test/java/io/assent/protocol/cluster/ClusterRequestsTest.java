@@ -65,6 +65,16 @@ class ClusterRequestsTest {
     }
 
     @Test
+    void configuredNodeStoresTheFirstCatalogOnlyOnceAllOthersRespond() {
+        Catalog configured = Placement.initial(THREE.nodes(), 2, 1);
+
+        assertRejected(() -> ClusterRequests.requireFounders(configured, "n1", survey(configured, "n3")), "[n3]");
+        ClusterRequests.requireFounders(configured, "n1", survey(configured));
+        ClusterRequests.requireFounders(configured, "n4", survey(configured, "n3"));
+        ClusterRequests.requireFounders(FOUR, "n1", survey(FOUR, "n3"));
+    }
+
+    @Test
     void everyRequestIsIdempotentAtEveryStepOfTheResultingChange() {
         assertIdempotent(THREE, catalog -> ClusterRequests.register(catalog, node("n4")));
         assertIdempotent(FOUR, catalog -> drain(catalog, "n1"));

@@ -55,7 +55,7 @@ public final class CarriedTransaction {
             return null;
         }
         TransactionContext bound = TransactionContext.current();
-        boolean inDifferentTransaction = bound != null && bound != carried.context;
+        boolean inDifferentTransaction = bound != null && !bound.equals(carried.context);
         return inDifferentTransaction ? null : carried;
     }
 

@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.ArgumentMatchers.anyInt;
 import static org.mockito.Mockito.doAnswer;
-import static org.mockito.Mockito.doCallRealMethod;
+import static org.mockito.Mockito.doThrow;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.value.JsonCodec;
@@ -52,7 +53,9 @@ class ActionReporterTest {
     }
 
     private void rejectReports() {
-        doCallRealMethod().when(coordinators).reportActions(any(), any());
+        doThrow(new CoordinatorUnavailableException("No coordinator responded", null))
+                .when(coordinators)
+                .reportActions(any(), any());
     }
 
     private void reportWith(PendingAction... actions) {
@@ -96,7 +99,7 @@ class ActionReporterTest {
         reportWith();
 
         assertThat(sent).map(ActionReport::total).containsExactly(1L, 0L);
-        assertThat(output.getAll()).containsOnlyOnce("Implement or delegate reportActions");
+        assertThat(output.getAll()).containsOnlyOnce("No coordinator responded");
     }
 
     @Test

@@ -12,12 +12,12 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
 
 /**
  * Exchanges batches with one coordinator. The response to a batch is a stream of JSON lines, with one <i>final</i> line
@@ -35,8 +35,11 @@ final class BatchChannel {
     /** The idle time after which a thread ends. */
     private static final long IDLE_SECONDS = 10;
 
-    /** How long requests are sent individually after status 404, with which a gateway may respond to a batch. */
+    /** How long requests are sent individually after a gateway has blocked a batch. */
     private static final Duration SUSPENSION = Duration.ofMinutes(1);
+
+    /** The statuses with which a gateway rejects a route. */
+    private static final Set<Integer> BLOCKED = Set.of(403, 404, 405);
 
     /** A request that has been queued or sent. */
     @FunctionalInterface
@@ -207,7 +210,7 @@ final class BatchChannel {
             long since = System.nanoTime();
             CompletableFuture<?> body = http.post(coordinator, ApiPaths.BATCH, json, head -> {
                 collector.recordRoundTrip(System.nanoTime() - since);
-                if (head.statusCode() == HttpStatus.NOT_FOUND.value()) {
+                if (BLOCKED.contains(head.statusCode())) {
                     suspendedUntil = nanos.getAsLong() + SUSPENSION.toNanos();
                 }
                 return reader.forStatus(head.statusCode());

@@ -9,6 +9,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.Work;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -45,7 +46,7 @@ public final class UnitOfWorkTracker {
             TransactionContext context, @Nullable UnitOfWork unit) {
 
         boolean appliesTo(@Nullable TransactionContext currentContext, @Nullable UnitOfWork innermostUnit) {
-            return context == currentContext && unit == innermostUnit;
+            return Objects.equals(context, currentContext) && unit == innermostUnit;
         }
     }
 
@@ -132,7 +133,7 @@ public final class UnitOfWorkTracker {
     }
 
     private Optional<ThreadScope> scopeOf(@Nullable TransactionContext context) {
-        return scope().filter(scope -> scope.context() == context);
+        return scope().filter(scope -> Objects.equals(scope.context(), context));
     }
 
     /** Returns the state of a thread that must have entered the transaction. */
@@ -183,7 +184,7 @@ public final class UnitOfWorkTracker {
     private Scope enter(ThreadScope scope) {
         ThreadScope before = THREAD_SCOPE.get();
         if (before != null && !before.units().isEmpty()) {
-            if (before.context() != scope.context()) {
+            if (!Objects.equals(before.context(), scope.context())) {
                 throw new IllegalTransactionStateException(
                         "A distributed transaction cannot begin inside a local transaction of another, "
                                 + before.context().idIfBegun().orElse(null)
