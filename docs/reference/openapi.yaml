@@ -3971,8 +3971,7 @@ paths:
           \ combined with another field."
         cluster-conflict: "A node does not respond or does not support the version,\
           \ the version or the number of groups would decrease, or there are too few\
-          \ nodes for the replicas. `groups` and `replicas` also require cluster version\
-          \ 2. `detail` names the obstacle."
+          \ nodes for the replicas. `detail` names the obstacle."
         no-quorum: "For `groups` and `replicas`: group 0 has no leader."
         not-ready: This node could not persist the version.
   /v1/transactions/{id}:

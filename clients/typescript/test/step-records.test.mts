@@ -15,7 +15,7 @@ type Definition = Partial<StepDefinition<PostgresDb, Fields, unknown>>;
 
 const site = await Site.open("BETA");
 const pools: pg.Pool[] = [];
-let deployed: { middleware: ReturnType<typeof sagas>; step(argument: Fields): Promise<unknown> };
+let deployed: { middleware: ReturnType<typeof endpoints>; step(argument: Fields): Promise<unknown> };
 const { url, close } = await serve((request, response) =>
     deployed.middleware(request, response, async () => {
         await deployed.step({ id: request.url?.slice(1) }).catch(({ status }) => (response.statusCode = status));

@@ -424,4 +424,17 @@ class ForwardingTest {
                         .extracting(event -> event.getRequest().getBodyAsString())
                         .contains(body.replace('\'', '"')));
     }
+
+    @Test
+    void passesOnTheLeadersRefusalOfAPause() {
+        OTHER.stubFor(post("/v1/cluster/pause")
+                .willReturn(aResponse()
+                        .withStatus(409)
+                        .withHeader("Content-Type", "application/problem+json")
+                        .withBody("{\"type\":\"" + ProblemType.PAUSE_REFUSED.urn()
+                                + "\",\"detail\":\"Too many readers are waiting. Retry later.\"}")));
+
+        assertThat(send("/v1/pauses", "").expect(ProblemType.PAUSE_REFUSED).text("/detail"))
+                .isEqualTo("Too many readers are waiting. Retry later.");
+    }
 }

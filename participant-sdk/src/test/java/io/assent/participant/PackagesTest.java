@@ -134,6 +134,7 @@ class PackagesTest {
                         .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
                         .filter(type -> !type.getPackageName().endsWith(".autoconfigure"))
                         .filter(type -> !type.getName().endsWith("ContextAccessor"))
+                        .filter(type -> !type.getName().endsWith("DistributedTransactions$Work")) // Only as lambdas.
                         .filter(type -> !type.getName().endsWith("ActionInterceptor$Step")) // For assent-test.
                         .filter(needed.negate()))
                 .isEmpty();

@@ -23,7 +23,7 @@ import org.springframework.web.client.RestClient;
 @SystemTest
 class ControllerStepTest extends HotelFixture {
 
-    private static final String HASH = "\"[0-9a-f-]{36}\\.[0-9a-f]{64}\"";
+    private static final String SALT = "\"[0-9a-f-]{36}\\.\"";
 
     @Override
     String newDatabase() {
@@ -88,7 +88,7 @@ class ControllerStepTest extends HotelFixture {
         assertThat(hotel.queryForList("SELECT argument_json FROM assent_saga_step", String.class))
                 .hasSize(2)
                 .doesNotHaveDuplicates()
-                .allMatch(text -> text.matches("(?s).*&\\{\"name\":\"ada\",\"password#\":" + HASH
+                .allMatch(text -> text.matches("(?s).*&\\{\"name\":\"ada\",\"password#\":" + SALT
                         + ",\"password##\":\\[(\"[0-9a-f]{64}\",?){2}]}"));
         assertComparedAndCompensated(saga);
     }
@@ -232,7 +232,7 @@ class ControllerStepTest extends HotelFixture {
         assertThat(wish(saga, "day", DayOfWeek.MONDAY)).containsEntry("day", DayOfWeek.MONDAY);
 
         assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
-                .matches("(?s).*&\\{\"wishes#\":" + HASH + ",\"wishes##\":\\[\"[0-9a-f]{64}\"]}");
+                .matches("(?s).*&\\{\"wishes#\":" + SALT + ",\"wishes##\":\\[\"[0-9a-f]{64}\"]}");
         assertFails("with a different argument", () -> wish(saga, "day", DayOfWeek.FRIDAY));
         assertFails("was not stored", () -> wish(saga, "day", DayOfWeek.MONDAY));
         sagas.cancel(saga.url);

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.advice;
 
 import io.assent.participant.initiator.DistributedTransactional;
-import io.assent.participant.internal.initiator.IdempotencyKey;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.stream.IntStream;

@@ -3,6 +3,7 @@ package io.assent.participant.internal.initiator;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.Propagation;
+import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.protocol.Protocol;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;

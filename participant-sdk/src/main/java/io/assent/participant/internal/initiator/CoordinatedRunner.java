@@ -4,6 +4,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.Propagation;
+import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.state.ContextState;

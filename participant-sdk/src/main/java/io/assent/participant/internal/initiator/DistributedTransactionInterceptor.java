@@ -3,6 +3,7 @@ package io.assent.participant.internal.initiator;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.RollbackOnlyBridge;

@@ -5,6 +5,7 @@ import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAlreadyCommittedException;
 import io.assent.participant.TransactionInProgressException;
+import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;

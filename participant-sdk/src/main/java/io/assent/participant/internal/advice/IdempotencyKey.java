@@ -1,4 +1,4 @@
-package io.assent.participant.internal.initiator;
+package io.assent.participant.internal.advice;
 
 import org.jspecify.annotations.Nullable;
 
