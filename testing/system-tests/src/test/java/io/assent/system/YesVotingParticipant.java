@@ -28,6 +28,8 @@ public final class YesVotingParticipant implements AutoCloseable {
     /** Starts a participant that receives messages at every path. Port 0 selects a free port. */
     public YesVotingParticipant(String address, int port) throws IOException {
         server = HttpServer.create(new InetSocketAddress(address, port), 0);
+        // A coordinator that is frozen in the middle of a request would block the default executor's only thread.
+        server.setExecutor(Thread::startVirtualThread);
         server.createContext("/", this::handle);
         server.start();
     }
