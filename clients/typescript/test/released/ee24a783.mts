@@ -123,4 +123,14 @@ export const functions: {
     fastifyEndpoints: Sagas<(request: FastifyRequest, reply: FastifyReply, done: () => void) => void>;
     honoEndpoints: Sagas<(context: HonoContext, next: () => Promise<void>) => Promise<void>>;
     koaEndpoints: Sagas<(context: KoaContext, next: () => Promise<unknown>) => Promise<unknown>>;
-} = { postgres, mysql, controller, fastifyBranch, expressEndpoints, nestEndpoints, fastifyEndpoints, honoEndpoints, koaEndpoints };
+} = {
+    postgres,
+    mysql,
+    controller,
+    fastifyBranch,
+    expressEndpoints,
+    nestEndpoints,
+    fastifyEndpoints,
+    honoEndpoints,
+    koaEndpoints,
+};
