@@ -1,9 +1,11 @@
 package io.assent.system.compatibility;
 
 import io.assent.launcher.Jvm;
+import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,11 +62,12 @@ class RollingUpgradeIT {
 
     @Test
     void raisesAClusterWhoseOperatorHasNeverRaisedItsVersion() throws IOException {
-        for (int node = 0; node < 3; node++) {
-            // The release takes a node with the marker of release 0.0.1 for an upgraded one.
-            Path marker = Files.createDirectories(cluster.dataOf(node)).resolve("node");
-            Files.writeString(marker, "format=1\nnode=n" + node + "\ngroups=\n");
-        }
+        // The release takes a node whose data has no marker for an upgraded one, and then keeps version 0.
+        Path marker = cluster.dataOf(0).resolve("node");
+        Server alone = cluster.launch(0, released);
+        alone.awaitReady(Timeouts.CONDITION, () -> !alone.isStarting());
+        alone.close();
+        Files.delete(marker);
         startUnderLoad(ClusterVersion.ORIGINAL);
 
         replaceAll(released, current);
