@@ -41,6 +41,7 @@ create table if not exists ledger (
 """
 COORDINATORS = os.environ["ASSENT_COORDINATORS"]
 PARTICIPANT = os.environ["ASSENT_PARTICIPANT"]
+HOSTS = os.environ.get("ASSENT_PROPAGATION_HOSTS")
 SECRET = os.environ.get("ASSENT_SECURITY_SECRET")
 
 pool = AsyncConnectionPool(os.environ["DATABASE_URL"], min_size=2, max_size=10, open=False)
@@ -49,11 +50,12 @@ assent = AsyncAssent(
     participant=PARTICIPANT,
     resolver=os.environ["ASSENT_RESOLVER"],
     instance_url=os.environ.get("ASSENT_INSTANCE_URL"),
+    propagation_hosts=HOSTS,
     secret=SECRET,
     database=AsyncPsycopg(pool),
 )
 # A transfer calls both banks over HTTP, and either can be this one. It therefore has no branch of its own.
-initiator: AsyncAssent[None] = AsyncAssent(COORDINATORS, name=PARTICIPANT, secret=SECRET)
+initiator: AsyncAssent[None] = AsyncAssent(COORDINATORS, name=PARTICIPANT, propagation_hosts=HOSTS, secret=SECRET)
 
 Id = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9._-]{1,64}$")]
 

@@ -9,7 +9,11 @@ import pg from "pg";
 
 const { env } = process;
 const pool = new pg.Pool({ connectionString: env.DATABASE_URL }).on("error", console.error);
-const cluster = { coordinators: env.ASSENT_COORDINATORS, secret: env.ASSENT_SECURITY_SECRET };
+const cluster = {
+    coordinators: env.ASSENT_COORDINATORS,
+    propagationHosts: env.ASSENT_PROPAGATION_HOSTS,
+    secret: env.ASSENT_SECURITY_SECRET,
+};
 const assent = new Assent({
     ...cluster,
     participant: { id: env.ASSENT_PARTICIPANT, resolver: env.ASSENT_RESOLVER, instanceUrl: env.ASSENT_INSTANCE_URL },

@@ -18,15 +18,15 @@ from ._errors import UsageError
 from ._http.callback_auth import CallbackAuthenticator
 from ._http.coordinators import Coordinators, Secret, base_url
 from ._http.headers import PARTICIPANT_ID
-from ._http.propagation import AsyncPropagatingTransport, PropagatingTransport, Propagation
+from ._http.hosts import PropagationHosts
+from ._http.propagation import AsyncPropagatingTransport, PropagatingTransport
+from ._outgoing import Caller
 from ._runtime import AsyncRuntime, BlockingRuntime, Runtime, run_blocking, uninterrupted
-from ._saga.calls import SagaPropagation
 from ._saga.initiator import DEFAULT_SAGA_TIMEOUT, SagaInitiation
 from ._saga.lra import LraClient
 from ._saga.steps import STEP_NAME, Step, StepFunction, StepOutside
 from ._scopes.context import Context, context, current_saga, current_scope, using
 from ._scopes.scope import Scope
-from ._transaction.calls import TransactionPropagation
 from ._transaction.initiator import Initiation, TransactionOptions
 
 _NO_PARTICIPANT = (
@@ -46,6 +46,7 @@ class ClientOptions(TypedDict, total=False):
     instance_url: str | None
     max_held_branches: int
     name: str
+    propagation_hosts: str | Sequence[str] | None
     secret: Secret
 
 
@@ -75,14 +76,6 @@ class Saga[H]:
         self.http = http
 
 
-def current_propagation(scope: Scope | None = None) -> Propagation | None:
-    """Returns the rules for an outgoing call: those of the distributed transaction, or else those of the saga."""
-    scope = scope or current_scope()
-    if scope and scope.distributed:
-        return TransactionPropagation(scope)
-    return SagaPropagation(saga, scope) if (saga := current_saga()) else None
-
-
 class Client[D, H](ABC):
     """The part that `Assent` and `AsyncAssent` share, with the database object `D` and the HTTP client `H`.
 
@@ -99,6 +92,7 @@ class Client[D, H](ABC):
         participant, resolver = options.get("participant"), options.get("resolver")
         self.coordinators = Coordinators(coordinators, options.get("secret"), runtime)
         self._name = options.get("name") or participant
+        self._hosts = PropagationHosts(options.get("propagation_hosts"))
         self._participant = None
         self._url = base_url("url", url) if (url := options.get("url")) else None
         self._lra = LraClient(self.coordinators)
@@ -290,7 +284,7 @@ class Assent[D](Client[D, httpx.Client]):
         self._runtime.close()
 
     def _http_client(self, scope: Scope | None) -> httpx.Client:
-        transport = PropagatingTransport(current_propagation(scope) or Propagation(), self._runtime.transport())
+        transport = PropagatingTransport(Caller(self._hosts, scope).propagation_for, self._runtime.transport())
         return httpx.Client(transport=transport, timeout=None)
 
 
@@ -373,5 +367,5 @@ class AsyncAssent[D](Client[D, httpx.AsyncClient]):
         await self._runtime.close()
 
     def _http_client(self, scope: Scope | None) -> httpx.AsyncClient:
-        transport = AsyncPropagatingTransport(current_propagation(scope) or Propagation(), self._runtime.transport())
+        transport = AsyncPropagatingTransport(Caller(self._hosts, scope).propagation_for, self._runtime.transport())
         return httpx.AsyncClient(transport=transport, timeout=None)

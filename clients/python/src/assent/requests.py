@@ -13,8 +13,10 @@ from requests.structures import CaseInsensitiveDict
 from urllib3 import HTTPResponse, Retry, Timeout
 from urllib3.exceptions import HTTPError
 
-from ._client import Assent, AsyncAssent, current_propagation
+from ._client import Assent, AsyncAssent
 from ._http.propagation import Propagation, is_problem, read_problem
+from ._outgoing import Caller, Unpropagated
+from ._scopes.context import independent
 
 __all__ = ["AssentAdapter"]
 
@@ -23,7 +25,7 @@ _clients: WeakValueDictionary[int, Assent[Any] | AsyncAssent[Any]] = WeakValueDi
 
 
 class AssentAdapter(HTTPAdapter):
-    """Sends the current transaction or saga with each call. Mount it for the URLs of the services that take part.
+    """Sends the current transaction or saga with each call to one of the client's `propagation_hosts`.
 
     It accepts the options of `HTTPAdapter`, and behaves like that class outside transactions and sagas. Another thread
     is outside them too, unless a `ContextThreadPoolExecutor` runs it.
@@ -36,18 +38,19 @@ class AssentAdapter(HTTPAdapter):
 
     def __init__(self, assent: Assent[Any] | AsyncAssent[Any], **options: Any) -> None:
         self._client_key = id(assent)
+        self._hosts = assent._hosts
         _clients[self._client_key] = assent
         super().__init__(**options)
 
     def __getstate__(self) -> dict[str, Any]:
         state = {name: getattr(self, name, None) for name in self.__attrs__}
-        return state | {"max_retries": self._retries, "_client_key": self._client_key}
+        return state | {"max_retries": self._retries, "_client_key": self._client_key, "_hosts": self._hosts}
 
     @property
     def max_retries(self) -> Retry:
         """Disables retries in a transaction or saga. One would hide the attempt before it, which may have done work."""
         # Library internals: `HTTPAdapter.max_retries` is a plain attribute.
-        return Retry(0, read=False) if current_propagation() else self._retries
+        return Retry(0, read=False) if Caller(self._hosts).has_context else self._retries
 
     @max_retries.setter
     def max_retries(self, retries: Retry) -> None:
@@ -56,11 +59,18 @@ class AssentAdapter(HTTPAdapter):
     def send(
         self, request: PreparedRequest, stream: bool = False, timeout: Any = None, *args: Any, **kwargs: Any
     ) -> Response:
-        if not (propagation := current_propagation()):
+        if not (caller := Caller(self._hosts)).has_context:
             return super().send(request, stream, timeout, *args, **kwargs)
         # `Propagation` works with the types of httpx, so `call` and `result` mirror the request and its response.
         call = httpx.Request(str(request.method), str(request.url))
         call.headers = httpx.Headers(dict(request.headers), encoding="latin-1")
+        propagation = caller.propagation_for(call.url)
+        if isinstance(propagation, Unpropagated):
+            propagation.mark(call)
+            sent = _copy_for_attempt(request, call, call)
+            with independent():  # The adapter's retries apply.
+                stubbed = self._respond_in_test(sent)
+                return super().send(sent, stream, timeout, *args, **kwargs) if stubbed is None else stubbed
         call.extensions["timeout"] = _timeouts(timeout)
         with propagation.call(call) as record:
             attempt: httpx.Request | None = call

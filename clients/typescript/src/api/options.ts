@@ -24,6 +24,12 @@ export interface AssentOptions<Db> {
     database?: Database<Db>;
     /** The name of the service, which is the scope of its idempotency keys. The default is the participant ID. */
     name?: string | undefined;
+    /**
+     * The hosts that take part in transactions and sagas, as an array or separated by commas: names, patterns with `*`,
+     * IP addresses and CIDR ranges, each with an optional port. A call to another host stays outside. Without this
+     * option, only loopback takes part, and any other call in a transaction or saga is refused.
+     */
+    propagationHosts?: string | readonly string[] | undefined;
     /** The bearer credential for the coordinators. A function is called for each request. */
     secret?: string | (() => string | Promise<string>) | undefined;
 }

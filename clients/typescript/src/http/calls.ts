@@ -4,6 +4,7 @@ import { isoDuration } from "../api/options.js";
 import { labelled } from "../scope/abort-cause.js";
 import { isForeign, optionalResultOf } from "../scope/branches.js";
 import type { Call, Scope } from "../scope/scope.js";
+import type { PropagationHosts } from "./hosts.js";
 import { missesBranch, problemOf } from "./problems.js";
 import { Resender } from "./resend.js";
 import { forApplication } from "./responses.js";
@@ -27,6 +28,12 @@ export type Fetch = (input: string | URL | Request, init?: CallInit) => Promise<
 
 export type Send = (request: Request, signal: AbortSignal) => Promise<Response>;
 
+/** The means by which a service sends its calls, and the hosts that receive its transactions and sagas. */
+export interface Transport {
+    readonly send: Send;
+    readonly hosts: PropagationHosts;
+}
+
 export const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -38,7 +45,7 @@ const MAX_HINT = 4096;
 /** Sends a business call so that it runs at most once, and records its branches or its failure in the scope. */
 export async function call(
     scope: Scope,
-    send: Send,
+    transport: Transport,
     input: string | URL | Request,
     init: CallInit = {},
 ): Promise<Response> {
@@ -57,7 +64,7 @@ export async function call(
         scope.shared = true;
         const sent = { description, joined: false, undone: false };
         scope.calls.push(sent);
-        const response = await deliver(scope, send, request, init, (received) => (status = received));
+        const response = await deliver(scope, transport, request, init, (received) => (status = received));
         const writes = !SAFE_METHODS.includes(request.method);
         sent.joined = adoptBranches(scope, response, writes);
         const veto = scope.branches.veto();
@@ -166,12 +173,12 @@ function requireUndo(
 /** Sends a request until it reaches the instance that holds the service's branch. */
 async function deliver(
     scope: Scope,
-    send: Send,
+    { send, hosts }: Transport,
     original: Request,
     init: CallInit,
     onStatus: (status: number | undefined) => void,
 ): Promise<Response> {
-    const resender = new Resender(scope, original, init);
+    const resender = new Resender(scope, hosts, original, init);
     for (let request = original; ;) {
         propagate(scope, request.headers);
         if (init.optional) request.headers.set("assent-optional", "?1");
@@ -182,7 +189,7 @@ async function deliver(
         if (!problem || !missesBranch(problem.code)) return response;
         const joined = adoptBranches(scope, response, true);
         const next = problem.code === "branch-elsewhere" && !joined && (await resender.next(problem));
-        if (!next) throw new Error(`It did not reach the service's branch. ${problem.text}`);
+        if (!next) throw new Error(`It did not reach the service's branch. ${resender.remedy}${problem.text}`);
         scope.check();
         onStatus(undefined);
         request = next;

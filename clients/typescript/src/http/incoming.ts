@@ -11,7 +11,8 @@ const REQUIRED =
     "If the caller has one, check that its axios is 1.12 or later, and use tx.fetch in listeners and queued jobs. " +
     'Only for callers without a transaction, give the branch the option outside: "local".';
 const UNPROPAGATED =
-    "The caller has a transaction that it did not send. List this host in its assent.propagation.hosts.";
+    "The caller has a transaction that it did not send. " +
+    "List this host in its assent.propagation.hosts, propagationHosts or propagation_hosts.";
 
 /** Validates the propagation headers of a business call, and returns its scope. */
 export function scopeOf(headers: IncomingHttpHeaders, participant: string | undefined): Scope {

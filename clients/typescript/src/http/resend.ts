@@ -1,5 +1,6 @@
 import { addressesIn, originOf } from "../scope/branches.js";
 import type { Scope } from "../scope/scope.js";
+import type { PropagationHosts } from "./hosts.js";
 import type { Problem } from "./problems.js";
 import { readUpTo } from "./responses.js";
 
@@ -11,10 +12,13 @@ export class Resender {
     /** The request's body, `null` if it has none, or `undefined` if it cannot be repeated. */
     private readonly body: Promise<Buffer | undefined> | string | null;
     private remaining = MAX_RESENDS;
+    /** Starts the explanation of a failure, if the call could not go to its holder. */
+    remedy = "";
 
     /** Create it before the request is sent, which consumes the body. */
     constructor(
         private readonly scope: Scope,
+        private readonly hosts: PropagationHosts,
         private readonly original: Request,
         private readonly init: RequestInit,
     ) {
@@ -36,7 +40,7 @@ export class Resender {
         return new Request(direct ?? url, { ...this.init, method, headers, body, redirect: "manual" });
     }
 
-    /** Only the origin of a known branch receives the call, which can have credentials. */
+    /** Only the listed origin of a known branch receives the call, which can have credentials. */
     private urlAtHolder({ instanceUrl, instance }: Problem): string | undefined {
         const { branches, propagation } = this.scope;
         const { protocol, pathname, search } = new URL(this.original.url);
@@ -44,6 +48,11 @@ export class Resender {
         const known = [...addressesIn(branches.live(propagation.branches)).values()];
         if (!origin || !known.some(({ endpoint }) => originOf(endpoint) === origin)) return undefined;
         if (!origin.startsWith("https:") && !origin.startsWith(protocol)) return undefined;
+        const holder = new URL(origin);
+        if (!this.hosts.includes(holder)) {
+            this.remedy = `Add ${holder.host} to propagationHosts. `;
+            return undefined;
+        }
         // A gateway may have removed a prefix.
         const shortened = typeof instance === "string" && instance.startsWith("/") && pathname.endsWith(instance);
         return origin + (shortened ? instance : pathname) + search;

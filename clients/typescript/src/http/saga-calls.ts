@@ -42,8 +42,13 @@ export async function callInSaga(
     return work.track(description, exchange);
 }
 
-function propagate(work: SagaWork, headers: Headers, id: string): void {
+/** Removes the headers of another call, which the application may have copied from its own request. */
+export function removeContextHeaders(headers: Headers): void {
     for (const name of [...headers.keys()]) if (/^(?:assent-|long-running-action)/.test(name)) headers.delete(name);
+}
+
+function propagate(work: SagaWork, headers: Headers, id: string): void {
+    removeContextHeaders(headers);
     headers.set("long-running-action", work.url);
     headers.set("assent-call", work.token ? `${id};${work.token}` : id);
     headers.set("assent-call-tag", `${id};${tagOf(work)}`);

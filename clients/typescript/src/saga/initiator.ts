@@ -2,7 +2,7 @@ import { messageOf, UsageError } from "../api/errors.js";
 import { duration, rejectUnknown, type SagaOptions } from "../api/options.js";
 import type { Fetch } from "../http/calls.js";
 import { recordRejection } from "../http/incoming.js";
-import { callInSaga } from "../http/saga-calls.js";
+import { fetchInSaga } from "../http/propagation.js";
 import { newToken, SagaWork } from "../scope/saga-work.js";
 import type { Service } from "../service/service.js";
 import { currentContext } from "../support/context.js";
@@ -24,7 +24,8 @@ const IN_TRANSACTION =
     "Make that work a step of the saga.";
 const UNPROPAGATED =
     "The caller has a saga that it did not send, and a new one would survive its cancellation. " +
-    "List this host in the caller's assent.propagation.hosts. For independent work, use assent.outside().";
+    "List this host in the caller's assent.propagation.hosts, propagationHosts or propagation_hosts. " +
+    "For independent work, use assent.outside().";
 
 /** Runs the callback in the current saga. Without one, it starts a saga, and closes or cancels it. */
 export async function runSaga<T>(
@@ -56,7 +57,7 @@ export async function runSaga<T>(
 }
 
 function runIn<T>(service: Service<unknown>, work: SagaWork, callback: SagaCallback<T>): Promise<T> {
-    const saga: Saga = { id: work.id, fetch: (input, init) => handled(callInSaga(work, service.send, input, init)) };
+    const saga: Saga = { id: work.id, fetch: (input, init) => handled(fetchInSaga(work, service, input, init)) };
     return work.track("A callback of assent.saga", async () => {
         try {
             const result = await work.run(async () => await callback(saga));

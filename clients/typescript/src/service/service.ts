@@ -6,8 +6,9 @@ import { type CoordinatorClient, Coordinators, refusal, type Reply } from "../co
 import { LraClient, type SagaCoordinator } from "../coordinator/lra.js";
 import { LocalBranch } from "../database/local-branch.js";
 import { BRANCHES_PATH, type Participant, participantOf } from "../database/participant-config.js";
-import { call, type Fetch, type Send } from "../http/calls.js";
-import { callInSaga } from "../http/saga-calls.js";
+import type { Fetch, Send } from "../http/calls.js";
+import { PropagationHosts } from "../http/hosts.js";
+import { fetchInSaga, fetchInTransaction } from "../http/propagation.js";
 import { describeFailure, labelOf } from "../scope/abort-cause.js";
 import { SagaWork } from "../scope/saga-work.js";
 import { type Hook, LOCAL, type Scope } from "../scope/scope.js";
@@ -61,6 +62,7 @@ const INSIDE_LOCAL =
  */
 export class Service<Db> {
     readonly name: string | undefined;
+    readonly hosts: PropagationHosts;
     readonly callbackAccess: CallbackAccess | undefined;
     readonly holder: Holder<Db> | undefined;
     readonly pending = new PendingWork();
@@ -76,7 +78,8 @@ export class Service<Db> {
 
     constructor(options: AssentOptions<Db>) {
         if (!options) throw new UsageError("Assent needs its options. In NestJS, provide it with useFactory.");
-        rejectUnknown(options, ["coordinators", "participant", "database", "name", "secret"]);
+        rejectUnknown(options, ["coordinators", "participant", "database", "name", "propagationHosts", "secret"]);
+        this.hosts = new PropagationHosts(options.propagationHosts);
         const cluster = (this.coordinators = new Coordinators(options));
         this.participant = participantOf(options);
         this.watcher = this.participant && new OutcomePoller(cluster, this.participant, this.pending);
@@ -193,7 +196,7 @@ export class Service<Db> {
             id: scope.id,
             db,
             fetch: (input, init) =>
-                scope.local ? this.fetchWithoutTransaction(input, init) : handled(call(scope, this.send, input, init)),
+                scope.local ? this.fetchWithoutTransaction(input, init) : handled(fetchInTransaction(scope, this, input, init)),
         };
         const outer = currentContext();
         return {
@@ -220,7 +223,7 @@ export class Service<Db> {
 
     private readonly fetchWithoutTransaction: Fetch = (input, init) => {
         const saga = SagaWork.current;
-        return saga ? handled(callInSaga(saga, this.send, input, init)) : this.plainFetch(input, init);
+        return saga ? handled(fetchInSaga(saga, this, input, init)) : this.plainFetch(input, init);
     };
 
     private readonly plainFetch: Fetch = async (input, init) => {

@@ -51,40 +51,42 @@ class Propagation:
 
 
 class PropagatingTransport(httpx.BaseTransport):
-    def __init__(self, propagation: Propagation, transport: httpx.BaseTransport) -> None:
-        self._propagation = propagation
+    def __init__(self, propagation_for: Callable[[httpx.URL], Propagation], transport: httpx.BaseTransport) -> None:
+        self._propagation_for = propagation_for
         self._transport = transport
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
-        with self._propagation.call(request) as record:
+        propagation = self._propagation_for(request.url)
+        with propagation.call(request) as record:
             attempt: httpx.Request | None = request
             while attempt:
                 response = self._transport.handle_request(attempt)
                 if is_problem(response, request.method):
-                    with closing(_Body(self._propagation, request, response.stream)) as body:
+                    with closing(_Body(propagation, request, response.stream)) as body:
                         read_problem(response, b"".join(body))
-                attempt = self._propagation.resend(attempt, response)
+                attempt = propagation.resend(attempt, response)
             record(response)
-        response.stream = _Body(self._propagation, request, response.stream)
+        response.stream = _Body(propagation, request, response.stream)
         return response
 
 
 class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
-    def __init__(self, propagation: Propagation, transport: httpx.AsyncBaseTransport) -> None:
-        self._propagation = propagation
+    def __init__(self, propagation_for: Callable[[httpx.URL], Propagation], transport: httpx.AsyncBaseTransport) -> None:
+        self._propagation_for = propagation_for
         self._transport = transport
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        with self._propagation.call(request) as record:
+        propagation = self._propagation_for(request.url)
+        with propagation.call(request) as record:
             attempt: httpx.Request | None = request
             while attempt:
                 response = await self._transport.handle_async_request(attempt)
                 if is_problem(response, request.method):
-                    async with aclosing(_Body(self._propagation, request, response.stream)) as body:
+                    async with aclosing(_Body(propagation, request, response.stream)) as body:
                         read_problem(response, b"".join([chunk async for chunk in body]))
-                attempt = self._propagation.resend(attempt, response)
+                attempt = propagation.resend(attempt, response)
             record(response)
-        response.stream = _Body(self._propagation, request, response.stream)
+        response.stream = _Body(propagation, request, response.stream)
         return response
 
 

@@ -36,7 +36,8 @@ class SagaInitiation:
         if request_header.get()("Assent-Call") == "unpropagated" and context.get() is not INDEPENDENT:
             raise UsageError(
                 "The calling service has a saga that it did not send, and a new one would survive its cancellation. "
-                "List this host in the caller's assent.propagation.hosts, or use `with independent():`."
+                "List this host in the caller's assent.propagation.hosts, propagationHosts or propagation_hosts, "
+                "or use `with independent():`."
             )
         self.scope = SagaScope(await self._lra.start(name, None if key is None else str(key), seconds), new_receipt())
         if notify := on_begin.get():

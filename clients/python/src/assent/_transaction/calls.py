@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 import httpx
 
 from .._http.headers import Branch, branches_of, is_foreign, parse_list, quote
+from .._http.hosts import PropagationHosts
 from .._http.propagation import (
     SAFE_METHODS,
     SECOND_CALL,
@@ -19,20 +20,21 @@ from .._http.propagation import (
 )
 from .._scopes.context import in_optional_block, is_optional
 from .._scopes.scope import Scope
-from .routing import next_attempt, prepare_attempt
+from .routing import REMEDY, next_attempt, prepare_attempt
 
 _OPTIONAL_REMEDY = "If the transaction can commit without this call, make it in `with optional():`."
 
 
 class TransactionPropagation(Propagation):
-    def __init__(self, scope: Scope) -> None:
+    def __init__(self, scope: Scope, hosts: PropagationHosts) -> None:
         self._scope = scope
+        self._hosts = hosts
 
     def call(self, request: httpx.Request) -> AbstractContextManager[Recorder]:
         return _call(self._scope, request)
 
     def resend(self, request: httpx.Request, response: httpx.Response) -> httpx.Request | None:
-        return next_attempt(self._scope, request, response)
+        return next_attempt(self._scope, self._hosts, request, response)
 
     def check_deadline(self) -> None:
         if not self._scope.ended:
@@ -79,7 +81,8 @@ def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], re
     if "Assent-Branch-Prepared" in response.headers:
         response.extensions["reason_phrase"] = SECOND_CALL.encode()
     if problem_of(response, "branch-lost", "branch-elsewhere"):
-        _fail_call(scope, request, response.status_code, f"did not reach its branch:{detail_of(response)}")
+        explanation = response.extensions.get(REMEDY) or detail_of(response)
+        _fail_call(scope, request, response.status_code, f"did not reach its branch:{explanation}")
     try:
         members = parse_list(response.headers.get("Assent-Branch", ""))
         branches = branches_of(members)
@@ -131,8 +134,8 @@ def _require_success(scope: Scope, request: httpx.Request, response: httpx.Respo
         elif not header:
             message = (
                 "responded without Assent-Branch, so its work may have committed separately. "
-                "Make the route a branch and let gateways pass the Assent headers. Use another HTTP client for a "
-                "service that does not take part. If the call need not write, make it in `with optional():`."
+                "Make the route a branch and let gateways pass the Assent headers. Omit a service that does not take "
+                "part from `propagation_hosts`. If the call need not write, make it in `with optional():`."
             )
             _fail_call(scope, request, "no branch", message)
 

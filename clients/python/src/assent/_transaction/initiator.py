@@ -202,7 +202,8 @@ class Initiation[D]:
 def _warn_of_unpropagated_call(name: str | None) -> None:
     log.warning(
         "A transaction (%s) began in a request whose caller did not send its own, so the two commit separately. "
-        "To join the caller's, use @branch and list this host in the caller's assent.propagation.hosts.",
+        "To join the caller's, use @branch and list this host in the caller's assent.propagation.hosts, "
+        "propagationHosts or propagation_hosts.",
         name or "unnamed",
     )
 

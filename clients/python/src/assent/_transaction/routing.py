@@ -4,12 +4,15 @@ import httpx
 
 from .._http.coordinators import origin_of
 from .._http.headers import Branch, format_duration, quote
+from .._http.hosts import PropagationHosts
 from .._http.propagation import problem_of
 from .._scopes.scope import Scope
 
 _MAX_HEADER = 4096
 _MAX_RESENDS = 8
 _RESENDS = "assent_resends"
+# The extension of a response that explains why the call could not go to its holder.
+REMEDY = "assent_remedy"
 
 
 def prepare_attempt(scope: Scope, request: httpx.Request) -> None:
@@ -27,13 +30,16 @@ def prepare_attempt(scope: Scope, request: httpx.Request) -> None:
         request.headers["Assent-Branches"] = listed
 
 
-def next_attempt(scope: Scope, request: httpx.Request, response: httpx.Response) -> httpx.Request | None:
+def next_attempt(scope: Scope, hosts: PropagationHosts, request: httpx.Request, response: httpx.Response) -> httpx.Request | None:
     problem, resends = problem_of(response, "branch-elsewhere"), request.extensions.get(_RESENDS, 0)
     if not problem or "endpoint=" in response.headers.get("Assent-Branch", ""):
         return None
+    holder = _holder_url(scope, request.url, str(problem.get("instanceUrl")), str(problem.get("instance")))
+    if holder and holder not in hosts:
+        response.extensions[REMEDY] = f" Add {holder.netloc.decode()} to `propagation_hosts`."
+        holder = None
     if scope.failure or resends >= _MAX_RESENDS or not isinstance(request.stream, httpx.ByteStream):
         return None
-    holder = _holder_url(scope, request.url, str(problem.get("instanceUrl")), str(problem.get("instance")))
     extensions = {**request.extensions, _RESENDS: _MAX_RESENDS if holder else resends + 1}
     attempt = httpx.Request(
         request.method, holder or request.url, headers=request.headers, stream=request.stream, extensions=extensions

@@ -63,7 +63,10 @@ class IncomingRequest:
 
     def missing_transaction(self) -> RejectedError:
         if self.transaction_withheld:
-            detail = "The caller did not send its transaction. List this host in its assent.propagation.hosts."
+            detail = (
+                "The caller did not send its transaction. "
+                "List this host in its assent.propagation.hosts, propagationHosts or propagation_hosts."
+            )
         else:
             detail = (
                 "The Assent-Transaction header is missing. Call this route in a transaction, through `assent.http` or "
