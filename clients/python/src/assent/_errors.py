@@ -109,7 +109,15 @@ class SagaOutcomeUnknownError(SagaError):
 
 
 class PermanentCompensationError(AssentError):
-    """A compensation raises this error to end the retries. The saga then waits for an operator."""
+    """A compensation raises this error to end the retries. The saga then waits for an operator, who sees its text."""
+
+
+def sqlstate(error: BaseException | None) -> str | None:
+    """Returns the SQLSTATE of a driver's exception, or of a library's exception that wraps one."""
+    for candidate in (error, error and error.__cause__):
+        if state := getattr(candidate, "sqlstate", None) or getattr(candidate, "pgcode", None):
+            return str(state)
+    return None
 
 
 def describe(failure: BaseException | None) -> str:
@@ -117,4 +125,5 @@ def describe(failure: BaseException | None) -> str:
     if isinstance(failure, AssentError):
         text = failure.detail if isinstance(failure, TransactionAbortedError) else str(failure)
         return text if len(text) <= 400 else text[:397] + "..."
-    return f"The application raised {type(failure).__name__}."
+    state = f" (SQLSTATE {code})" if (code := sqlstate(failure)) else ""
+    return f"The application raised {type(failure).__name__}{state}."

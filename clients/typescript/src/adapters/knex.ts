@@ -1,6 +1,6 @@
 import type { Knex } from "knex";
 import type { Ambient, BorrowedConnection, Database } from "../api/database.js";
-import { UsageError } from "../api/errors.js";
+import { AssentError, UsageError } from "../api/errors.js";
 import { PoolReads } from "../database/pool-reads.js";
 import { detached } from "../support/context.js";
 import { type Method, replace } from "../support/intercept.js";
@@ -69,7 +69,7 @@ class KnexConnection implements BorrowedConnection<Knex.Transaction> {
     async open(guarded: object, misuse: (message: string) => Error): Promise<Knex.Transaction> {
         const connection = watchDisposal(guarded, (error) => this.abandon(error));
         const transaction = await this.instance.transaction({ connection });
-        watchCancellation(transaction, () => this.abandon(new Error("Knex's timeout() expired"), true));
+        watchCancellation(transaction, () => this.abandon(new AssentError("Knex's timeout() expired"), true));
         // Library internals: executionPromise throws, because it cannot report the outcome.
         return Object.defineProperty(transaction, "executionPromise", {
             enumerable: false,

@@ -130,7 +130,7 @@ export class SagaOutcomeUnknownError extends AssentError {
     }
 }
 
-/** A compensation throws this if no retry can succeed. Its step then waits for an operator. */
+/** A compensation throws this if no retry can succeed. Its step then waits for an operator, who sees the message. */
 export class PermanentCompensationError extends AssentError {}
 
 // A bundler can include this package twice, and can shorten the names of its classes. Each class therefore receives its
@@ -161,6 +161,7 @@ for (const [name, type] of Object.entries({
     });
 }
 
+/** Returns the text of an error and of its cause. It can contain customers' data, so it is only for this service's log. */
 export function messageOf(error: unknown): string {
     try {
         if (!(error instanceof Error)) return String(error);
@@ -170,6 +171,34 @@ export function messageOf(error: unknown): string {
         // An application can throw anything, such as an object without a prototype, and the abort must still be sent.
         return "An error without a message";
     }
+}
+
+/**
+ * Describes an error to other services and to the coordinators, and within the message of an `AssentError`. The text of
+ * any other error can contain customers' data, so only its type and its code leave the service.
+ */
+export function summaryOf(error: unknown): string {
+    if (error instanceof AssentError) return error.message;
+    if (!(error instanceof Error)) return "a value that is no Error";
+    // The class of a DOMException does not show whether it is a timeout or an abort.
+    const type = error instanceof DOMException ? error.name : error.constructor.name;
+    const code = codeOf(error) ?? codeOf(error.cause);
+    return code ? `${type} (${code})` : type;
+}
+
+/** Like `summaryOf`, as a sentence about an error of the application's callback. */
+export function reasonOf(error: unknown): string {
+    return error instanceof AssentError ? error.message : `The application threw ${summaryOf(error)}.`;
+}
+
+/** Returns the SQLSTATE of an error of pg, mysql2, mariadb or Prisma, or a constant such as ECONNREFUSED. */
+function codeOf(error: unknown): string | undefined {
+    const { code, sqlState, severity, meta } = Object(error) as {
+        [name in "code" | "sqlState" | "severity"]?: unknown;
+    } & { meta?: { driverAdapterError?: { cause?: { originalCode?: unknown } } } };
+    const state = sqlState ?? (severity ? code : meta?.driverAdapterError?.cause?.originalCode);
+    if (typeof state === "string" && /^[\dA-Z]{5}$/.test(state)) return `SQLSTATE ${state}`;
+    return typeof code === "string" && /^[A-Z_]{1,64}$/.test(code) ? code : undefined;
 }
 
 /** Reports a problem that no caller may be left to receive. */

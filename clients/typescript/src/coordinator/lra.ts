@@ -1,4 +1,4 @@
-import { BranchRejectedError, messageOf, SagaOutcomeUnknownError, warn } from "../api/errors.js";
+import { BranchRejectedError, messageOf, SagaOutcomeUnknownError, summaryOf, warn } from "../api/errors.js";
 import type { SagaWork } from "../scope/saga-work.js";
 import { Deadline } from "../support/deadline.js";
 import { type Coordinators, parseReply, refusal, type Reply } from "./coordinators.js";
@@ -73,7 +73,7 @@ export class LraClient implements SagaCoordinator {
         const reply = await this.coordinators
             .send({ method: "PUT", path: `/lra-coordinator/${work.handle}`, headers, read }, deadline)
             .catch((cause: unknown) => {
-                throw new BranchRejectedError(503, "not-ready", messageOf(cause), { cause });
+                throw new BranchRejectedError(503, "not-ready", summaryOf(cause), { cause });
             });
         if (reply.status === 404 || reply.status === 412) throw sagaEnded(work);
         if (reply.status !== 200) throw refusal(`add a step to saga ${work.id}`, reply);

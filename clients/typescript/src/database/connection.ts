@@ -1,6 +1,6 @@
 import type { EventEmitter } from "node:events";
 import type { BorrowedConnection, Database } from "../api/database.js";
-import { BranchRejectedError, messageOf, UsageError, warn } from "../api/errors.js";
+import { AssentError, BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import { detached } from "../support/context.js";
 import type { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
@@ -66,12 +66,14 @@ export class Connection<Db> {
     ): Promise<Connection<Db>> {
         const borrowing = detached(() => database.borrow());
         try {
-            const late = () => new Error(EXHAUSTED);
+            const late = () => new AssentError(EXHAUSTED);
             return new Connection(await deadline.atMost(BORROW_TIMEOUT).race(borrowing, late), database.driver, onLost);
         } catch (cause) {
             borrowing.then((borrowed) => borrowed.release(false)).catch(() => {});
             if (cause instanceof UsageError) throw cause;
-            throw new BranchRejectedError(503, "not-ready", `No database connection: ${messageOf(cause)}`, { cause });
+            // The framework sends this rejection without logging its cause.
+            if (!(cause instanceof AssentError)) warn(`No database connection: ${messageOf(cause)}`);
+            throw new BranchRejectedError(503, "not-ready", `No database connection: ${summaryOf(cause)}`, { cause });
         }
     }
 
@@ -83,7 +85,7 @@ export class Connection<Db> {
     ): Promise<T> {
         const connection = await Connection.borrow(database, deadline, () => {});
         try {
-            return await deadline.race(work(connection), () => new Error("The database did not respond in time"));
+            return await deadline.race(work(connection), () => new AssentError("The database did not respond in time"));
         } finally {
             await connection.release(connection.unanswered > 0);
         }
@@ -111,7 +113,7 @@ export class Connection<Db> {
     }
 
     async rows(sql: string): Promise<Rows> {
-        if (this.released) throw new Error("The connection has been released");
+        if (this.released) throw new AssentError("The connection has been released");
         this.unanswered++;
         return this.send(sql).finally(() => this.unanswered--);
     }
@@ -126,7 +128,7 @@ export class Connection<Db> {
         this.raw.on("notice", onNotice);
         await command().finally(() => this.raw.off("notice", onNotice));
         if (routines.includes("SyncRepWaitForLSN"))
-            throw new Error(
+            throw new AssentError(
                 "PostgreSQL stopped waiting for its synchronous standby, which may lack this change. " +
                     "Check the standby in pg_stat_replication.",
             );

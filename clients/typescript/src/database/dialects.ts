@@ -1,5 +1,5 @@
 import type { Isolation } from "../api/database.js";
-import { BranchRejectedError, messageOf, UsageError, warn } from "../api/errors.js";
+import { AssentError, BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import type { Query } from "./connection.js";
 import { describeIncompleteRollback, findIrreversibleWrite } from "./engines.js";
 
@@ -30,7 +30,7 @@ export function postgresDialect(query: Query, transaction: string, participant: 
         },
         async check() {
             const [branch] = await query("SELECT pg_catalog.current_setting('assent.branch', true)");
-            if (branch !== transaction + participant) throw new Error("A statement has ended or reset the branch");
+            if (branch !== transaction + participant) throw new AssentError("A statement has ended or reset the branch");
         },
         async prepare() {
             // The resolver needs a branch of the pool's role. Deferred triggers run first, in the application's role.
@@ -86,8 +86,7 @@ export function secondCall(participant: string, options?: ErrorOptions): BranchR
 export function entryFailure(cause: unknown, participant: string): Error {
     if (cause instanceof BranchRejectedError) return cause;
     const { code, errno } = cause as { code?: string; errno?: number };
-    const message = messageOf(cause);
-    const rule = /assent:([a-z-]+): /.exec(message)?.[1];
+    const [message = "", rule] = /assent:([a-z-]+): .*/.exec(messageOf(cause)) ?? [];
     const reject = (status: number, type: string, detail: string) =>
         new BranchRejectedError(status, type, detail, { cause });
     if (rule === "branch-prepared" || errno === 1440) return secondCall(participant, { cause });
@@ -101,5 +100,7 @@ export function entryFailure(cause: unknown, participant: string): Error {
     }
     if (rule) return new UsageError(message, { cause });
     const remedy = code === "42883" || errno === 1305 ? ". Start a resolver on this database and schema." : "";
-    return reject(503, "not-ready", `${participant} could not open a branch: ${message}${remedy}`);
+    // The framework sends this rejection without logging its cause.
+    if (!(cause instanceof AssentError)) warn(`${participant} could not open a branch: ${messageOf(cause)}`);
+    return reject(503, "not-ready", `${participant} could not open a branch: ${summaryOf(cause)}${remedy}`);
 }

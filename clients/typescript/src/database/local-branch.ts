@@ -1,5 +1,5 @@
 import { type Isolation, ISOLATION_LEVELS } from "../api/database.js";
-import { messageOf, TransactionAbortedError, UsageError } from "../api/errors.js";
+import { AssentError, summaryOf, TransactionAbortedError, UsageError } from "../api/errors.js";
 import { MAX_TIMEOUT, oneOf } from "../api/options.js";
 import type { Scope } from "../scope/scope.js";
 import { Deadline } from "../support/deadline.js";
@@ -10,7 +10,7 @@ import { Guard } from "./guard.js";
 import { BranchIsolation } from "./isolation.js";
 import { localMysqlDialect, localPostgresDialect } from "./local-dialects.js";
 import type { Participant } from "./participant-config.js";
-import { explainPrepareRefusal } from "./refusals.js";
+import { remedyOfPrepare } from "./refusals.js";
 
 const COMMIT_TIMEOUT = 30_000;
 const CALL_SAVEPOINT = "SAVEPOINT assent_call";
@@ -62,7 +62,7 @@ export class LocalBranch<Db> {
     ): Promise<LocalBranch<Db>> {
         const level = isolation === undefined ? undefined : oneOf("isolation", isolation, ISOLATION_LEVELS);
         const connection = await Connection.borrow(participant.database, scope.deadline, (error) =>
-            scope.abort("VOTE_NO", `The database connection was lost: ${messageOf(error)}`, error),
+            scope.abort("VOTE_NO", `The database connection was lost: ${summaryOf(error)}`, error),
         );
         const branch = new LocalBranch(participant, scope, connection, level);
         try {
@@ -182,12 +182,11 @@ export class LocalBranch<Db> {
     private failPrepare(error: unknown): Error {
         if (error instanceof TransactionAbortedError) return error;
         if (error instanceof UsageError) return this.scope.fail(error);
-        explainPrepareRefusal(error);
         const caught = followsEarlierError(error);
         const cause = caught ? (this.guard.lastError ?? error) : error;
-        const remedy = caught ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint." : "";
+        const remedy = caught ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint." : remedyOfPrepare(error);
         const action = this.scope.local ? "commit" : "prepare";
-        const message = `${this.participant.id} could not ${action}: ${messageOf(cause)}${remedy}`;
+        const message = `${this.participant.id} could not ${action}: ${summaryOf(cause)}${remedy}`;
         return this.scope.abort("VOTE_NO", message, cause);
     }
 
@@ -197,7 +196,7 @@ export class LocalBranch<Db> {
      */
     async commit({ replicated = false } = {}): Promise<void> {
         this.scope.check();
-        const late = () => new Error("The database did not confirm the commit in time, and may still complete it.");
+        const late = () => new AssentError("The database did not confirm the commit in time, and may still complete it.");
         const commit = () => new Deadline(COMMIT_TIMEOUT).race(this.dialect.commit?.(), late);
         this.connection.committing = true;
         await (replicated ? this.connection.requireStandby(commit) : commit());
@@ -216,7 +215,7 @@ export class LocalBranch<Db> {
     /** The drivers send statements in order, so a success also proves that the application's queries have ended. */
     private async undoOrClose(undo: () => Promise<unknown>): Promise<boolean> {
         try {
-            await new Deadline(ROLLBACK_TIMEOUT).race(undo(), () => new Error("A query is still running"));
+            await new Deadline(ROLLBACK_TIMEOUT).race(undo(), () => new AssentError("A query is still running"));
             return true;
         } catch {
             await this.connection.release(true);

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
 import type { RequireIsolation } from "../api/database.js";
-import { messageOf } from "../api/errors.js";
+import { summaryOf } from "../api/errors.js";
 import type { Scope } from "../scope/scope.js";
 import type { Method } from "../support/intercept.js";
 import { State } from "../support/state.js";
@@ -144,7 +144,7 @@ export class NestedTransactions {
         if (sender.use.is("interrupted")) sender.failure = this.scope.misuse(OVERLAP);
         // TypeORM hides this error, and MySQL would then commit the work of the nested transaction.
         return (error) =>
-            this.scope.abort("VOTE_NO", `A nested transaction could not roll back: ${messageOf(error)}`, error);
+            this.scope.abort("VOTE_NO", `A nested transaction could not roll back: ${summaryOf(error)}`, error);
     }
 }
 

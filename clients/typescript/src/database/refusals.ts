@@ -21,29 +21,32 @@ const OF_ANY_STATEMENT: Remedy[] = [
 ];
 
 const OF_PREPARE: Remedy[] = [
-    ["0A000", /NOTIFY/, "Write a row to an outbox table, or notify after the transaction. Check the triggers too."],
-    ["0A000", /temporary/, "Use a WITH query or an ordinary table."],
+    ["0A000", /NOTIFY/, "A branch cannot use NOTIFY or LISTEN. Write a row to an outbox table, or notify after the transaction. Check the triggers too."],
+    ["0A000", /temporary/, "A branch cannot use temporary tables. Use a WITH query or an ordinary table."],
     // The routines are missing from the current database, or the user cannot run them there.
     ...[1044, 1305, 1370].map((code): Remedy => [code, /./, DATABASE]),
 ];
 
+type Refusal = { errno?: number; code?: string; message: string; sqlMessage?: string } | null | undefined;
+
 /** Adds the cause and the remedy to an error with which the database refuses a statement in a branch. */
 export function explainRefusal(error: unknown): void {
-    explain(error, OF_ANY_STATEMENT);
+    const refusal = error as Refusal;
+    const remedy = remedyOf(refusal, OF_ANY_STATEMENT);
+    if (!refusal || !remedy) return;
+    refusal.message += remedy;
+    if (refusal.sqlMessage) Reflect.set(refusal, "sqlMessage", refusal.sqlMessage + remedy);
 }
 
-/** Adds the cause and the remedy to an error with which the database refuses to prepare a branch. */
-export function explainPrepareRefusal(error: unknown): void {
-    explain(error, [...OF_ANY_STATEMENT, ...OF_PREPARE]);
+/** Returns the cause and the remedy of an error with which the database refuses to prepare a branch, after a period. */
+export function remedyOfPrepare(error: unknown): string {
+    return remedyOf(error as Refusal, [...OF_ANY_STATEMENT, ...OF_PREPARE]);
 }
 
-function explain(error: unknown, remedies: Remedy[]): void {
-    const refusal = error as { errno?: number; code?: string; message: string; sqlMessage?: string } | null | undefined;
-    if (!refusal) return;
+function remedyOf(refusal: Refusal, remedies: Remedy[]): string {
+    if (!refusal) return "";
     const match = remedies.find(
         ([code, text]) => code === (refusal.errno ?? refusal.code) && text.test(refusal.message),
     );
-    if (!match) return;
-    refusal.message += `. ${match[2]}`;
-    if (refusal.sqlMessage) Reflect.set(refusal, "sqlMessage", `${refusal.sqlMessage}. ${match[2]}`);
+    return match ? `. ${match[2]}` : "";
 }

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteGenericInterface } from "fastify";
-import { BranchRejectedError, UsageError } from "../api/errors.js";
+import { AssentError, BranchRejectedError, UsageError } from "../api/errors.js";
 import type { BranchOptions } from "../api/options.js";
 import type { Assent } from "../assent.js";
 import { problem, PROBLEM_JSON } from "../http/problems.js";
@@ -105,7 +105,7 @@ class HeldReply {
             this.failure ??= payload;
             failBranch(raw, this.failure);
         } else if (raw.headersSent && statusCode >= 400) {
-            failBranch(raw, new Error(`The handler reported status ${statusCode} after its response.`));
+            failBranch(raw, new AssentError(`The handler reported status ${statusCode} after its response.`));
         } else {
             this.response.hold({ payload });
         }

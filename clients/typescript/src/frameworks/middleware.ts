@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { BranchRejectedError, messageOf, UsageError } from "../api/errors.js";
+import { BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import { type Assent, serviceOf, stepsOf } from "../assent.js";
 import { HOLDER_PATH } from "../database/participant-config.js";
 import { bindRequest, inRequest, isBound } from "../support/request-context.js";
@@ -51,5 +51,6 @@ export class Middleware {
 }
 
 function failureResponse(error: unknown): OwnResponse {
-    return callbackResponse(error instanceof BranchRejectedError ? error.status : 500, messageOf(error));
+    if (!(error instanceof BranchRejectedError)) warn(`A coordinator's request failed: ${messageOf(error)}`);
+    return callbackResponse(error instanceof BranchRejectedError ? error.status : 500, summaryOf(error));
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { messageOf, PermanentCompensationError, warn } from "../api/errors.js";
+import { messageOf, PermanentCompensationError, reasonOf, warn } from "../api/errors.js";
 import { type Assent, serviceOf, stepsOf } from "../assent.js";
 import { handleOf } from "../scope/saga-work.js";
 import { sagaUrlOf } from "./caller-context.js";
@@ -61,7 +61,7 @@ export class SagaCallbacks {
             return callbackResponse(200, "");
         } catch (error) {
             warn(`The callback "${relation}" of the step "${name}" failed: ${messageOf(error)}`);
-            return callbackResponse(error instanceof PermanentCompensationError ? 409 : 500, messageOf(error));
+            return callbackResponse(error instanceof PermanentCompensationError ? 409 : 500, reasonOf(error));
         } finally {
             this.running.delete(id);
         }

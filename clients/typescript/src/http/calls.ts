@@ -1,5 +1,5 @@
 import { parseList, serializeList } from "structured-headers";
-import { messageOf, TransactionAbortedError, warn } from "../api/errors.js";
+import { AssentError, messageOf, summaryOf, TransactionAbortedError, warn } from "../api/errors.js";
 import { isoDuration } from "../api/options.js";
 import { labelled } from "../scope/abort-cause.js";
 import { isForeign, optionalResultOf } from "../scope/branches.js";
@@ -76,12 +76,12 @@ export async function call(
         else if (init.undo && sent.joined) requireUndo(scope, sent, response, writes, host);
         return forApplication(response, (error) => {
             if (!writes || !scope.inProgress) return;
-            const message = `The response to ${description} was incomplete: ${messageOf(error)}`;
+            const message = `The response to ${description} was incomplete: ${summaryOf(error)}`;
             labelled(scope.abort("INITIATOR", message, error), NO_RESPONSE, host);
         });
     } catch (error) {
         if (error === scope.failure) throw error;
-        const failure = scope.abort("INITIATOR", `${description} failed: ${messageOf(error)}`, error);
+        const failure = scope.abort("INITIATOR", `${description} failed: ${summaryOf(error)}`, error);
         throw host ? labelled(failure, status ?? NO_RESPONSE, host) : failure;
     } finally {
         done();
@@ -116,7 +116,7 @@ function adoptBranches(scope: Scope, response: Response, writes: boolean): boole
     const header = parseList(response.headers.get("assent-branch") ?? "");
     if (!isForeign(header, scope.id)) return scope.branches.merge(header) > 0;
     if (!writes) return false;
-    throw new Error("Its response belongs to another transaction. Keep caches and gateways from replaying it.");
+    throw new AssentError("Its response belongs to another transaction. Keep caches and gateways from replaying it.");
 }
 
 /** Applies the rules for a call that is not optional. */
@@ -127,10 +127,13 @@ async function requireSuccess(
     writes: boolean,
     host: string,
 ): Promise<void> {
-    const abort = (message: string) => labelled(scope.abort("INITIATOR", message), response.status, host);
+    const abort = (message: string, cause?: Error) =>
+        labelled(scope.abort("INITIATOR", message, cause), response.status, host);
     const aborts = writes || (REDIRECTS.includes(response.status) && response.headers.has("location"));
-    const problem =
-        !response.ok && (aborts || response.status === 409) ? (await scope.inTime(problemOf(response))).text : "";
+    const { text = "", code } =
+        !response.ok && (aborts || response.status === 409) ? await scope.inTime(problemOf(response)) : {};
+    // The application's own problem can contain customers' data, so it stays out of the abort's reason.
+    const [problem, cause] = code || !text ? [text] : ["", new Error(text)];
     const secondCall = secondCallOf(response, problem);
     if (secondCall) {
         const explanation = `${description} was rejected (branch-prepared): ${secondCall}`;
@@ -140,7 +143,7 @@ async function requireSuccess(
     }
     if (!aborts) return;
     if (!response.ok) {
-        abort(`${description} responded with ${response.status}. ${OPTIONAL} ${problem}`.trim());
+        abort(`${description} responded with ${response.status}. ${OPTIONAL} ${problem}`.trim(), cause);
     } else if (!joined) {
         const error = scope.misuse(
             `${description} reported no branch, so its work is not part of the transaction and may have committed alone. ` +
@@ -189,7 +192,7 @@ async function deliver(
         if (!problem || !missesBranch(problem.code)) return response;
         const joined = adoptBranches(scope, response, true);
         const next = problem.code === "branch-elsewhere" && !joined && (await resender.next(problem));
-        if (!next) throw new Error(`It did not reach the service's branch. ${resender.remedy}${problem.text}`);
+        if (!next) throw new AssentError(`It did not reach the service's branch. ${resender.remedy}${problem.text}`);
         scope.check();
         onStatus(undefined);
         request = next;

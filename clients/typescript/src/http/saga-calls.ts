@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { messageOf } from "../api/errors.js";
+import { summaryOf } from "../api/errors.js";
 import { digest, type SagaWork, TOKEN } from "../scope/saga-work.js";
 import type { Scope } from "../scope/scope.js";
 import { currentContext } from "../support/context.js";
@@ -23,7 +23,7 @@ export async function callInSaga(
     const description = describe(request);
     const writes = !SAFE_METHODS.includes(request.method);
     const lost = (error: unknown) =>
-        writes && !work.ended ? work.fail(`${description} failed: ${messageOf(error)}`, error) : error;
+        writes && !work.ended ? work.fail(`${description} failed: ${summaryOf(error)}`, error) : error;
     const sent = { description, joined: true, undone: false };
     const exchange = async () => {
         propagate(work, request.headers, writes ? work.nextCallId(request) : randomUUID());

@@ -1,4 +1,4 @@
-import { messageOf, UsageError } from "../api/errors.js";
+import { reasonOf, UsageError } from "../api/errors.js";
 import { duration, rejectUnknown, type SagaOptions } from "../api/options.js";
 import type { Fetch } from "../http/calls.js";
 import { recordRejection } from "../http/incoming.js";
@@ -49,7 +49,7 @@ export async function runSaga<T>(
         result = await runIn(service, work, callback).finally(() => work.end());
         work.check();
     } catch (error) {
-        await sagas.cancel(work, messageOf(error));
+        await sagas.cancel(work, reasonOf(error));
         throw error;
     }
     await sagas.close(work);
@@ -64,7 +64,7 @@ function runIn<T>(service: Service<unknown>, work: SagaWork, callback: SagaCallb
             work.check();
             return result;
         } catch (error) {
-            work.fail(messageOf(error), error);
+            work.fail(reasonOf(error), error);
             throw error;
         }
     });

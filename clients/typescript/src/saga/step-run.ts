@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { BranchRejectedError, messageOf, UsageError } from "../api/errors.js";
+import { AssentError, BranchRejectedError, summaryOf, UsageError } from "../api/errors.js";
 import type { Equivalent } from "../coordinator/lra.js";
 import { newToken, type SagaWork } from "../scope/saga-work.js";
 import { PARTIAL, type StepRow, type StoredRow, UNFINISHED } from "./step-table.js";
@@ -33,7 +33,7 @@ export async function runStep<Db>(transaction: StepTransaction<Db>, call: StepCa
     const join = () => call.join([successReceipt, stored ? successReceipt : failureReceipt]);
     transaction.onRestart(async () => {
         const earlier = (await transaction.claim(row)) ?? (await findEquivalent(transaction, work, row, await join()));
-        if (earlier) throw new Error("Another request has run the step");
+        if (earlier) throw new AssentError("Another request has run the step");
     });
     let result: unknown;
     try {
@@ -42,7 +42,7 @@ export async function runStep<Db>(transaction: StepTransaction<Db>, call: StepCa
     } catch (error) {
         // The rollback undoes the whole step, unless it has called another service.
         const sent = transaction.scope.calls.find(({ joined }) => joined);
-        if (sent) work.fail(`The step "${row.name}" failed after ${sent.description}: ${messageOf(error)}`, error);
+        if (sent) work.fail(`The step "${row.name}" failed after ${sent.description}: ${summaryOf(error)}`, error);
         else work.addReceipt(failureReceipt);
         throw error;
     }
@@ -50,7 +50,7 @@ export async function runStep<Db>(transaction: StepTransaction<Db>, call: StepCa
     try {
         await transaction.commit();
     } catch (error) {
-        work.fail(`The step "${row.name}" failed during its commit: ${messageOf(error)}`, error);
+        work.fail(`The step "${row.name}" failed during its commit: ${summaryOf(error)}`, error);
         throw error;
     }
     work.addReceipt(successReceipt);

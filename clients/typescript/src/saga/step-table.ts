@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Database } from "../api/database.js";
-import { messageOf, UsageError } from "../api/errors.js";
+import { summaryOf, UsageError } from "../api/errors.js";
 import { Connection, type Query } from "../database/connection.js";
 import type { Deadline } from "../support/deadline.js";
 import type { RecordFacts } from "./record-guard.js";
@@ -87,7 +87,7 @@ export class StepTable {
             if (!schema && create) {
                 // This can also fail because another instance is creating the table.
                 await connection.query(setup.create).catch((error: unknown) => {
-                    remedy = `Creating it failed (${messageOf(error)}). Add this to your migrations: ${setup.create}`;
+                    remedy = `Creating it failed (${summaryOf(error)}). Add this to your migrations: ${setup.create}`;
                 });
                 schema = await find();
             }

@@ -1,4 +1,4 @@
-import { messageOf, UsageError, warn } from "../api/errors.js";
+import { AssentError, summaryOf, UsageError, warn } from "../api/errors.js";
 import { duration, oneOf, rejectUnknown, type StepDefinition } from "../api/options.js";
 import type { Scope } from "../scope/scope.js";
 import { guardLost, type RecordFacts } from "./record-guard.js";
@@ -63,8 +63,8 @@ export class Step<Db> {
             const text = store(value, role);
             return { text, value: this.definition[`${role}Schema`] ? await this.read(role, text) : value };
         } catch (cause) {
-            const message = `The ${role} of the step "${this.name}" cannot be stored as JSON: ${messageOf(cause)}`;
-            throw new UsageError(message, { cause });
+            const message = `The ${role} of the step "${this.name}" cannot be stored as JSON: ${summaryOf(cause)}`;
+            throw new UsageError(message, { cause: originOf(cause) });
         }
     }
 
@@ -91,12 +91,13 @@ export class Step<Db> {
 
     /** Runs the compensation. If it cannot read the record, the scope fails, even if the application catches the error. */
     async compensate(row: StoredRow, db: Db, scope: Scope): Promise<unknown> {
-        const reject = (cause: string) =>
-            scope.misuse(`The step "${this.name}" cannot read its record, which stays until a release can: ${cause}`);
+        const unreadable = `The step "${this.name}" cannot read its record, which stays until a release can`;
+        const reject = (reason: string, options?: ErrorOptions) =>
+            scope.fail(new UsageError(`${unreadable}: ${reason}`, options));
         const read = (role: Role, extended = "") =>
             this.read(role, row[role]).then(
                 (value) => guardLost(addFields(value, restore(extended)), role, row.facts?.lost ?? [], reject),
-                (error: unknown) => Promise.reject(reject(messageOf(error))),
+                (error: unknown) => Promise.reject(reject(summaryOf(error), { cause: originOf(error) })),
             );
         return this.definition.compensate(await read("argument", row.facts?.extended), await read("result"), db);
     }
@@ -108,9 +109,14 @@ export class Step<Db> {
         if (!parsed.issues) return parsed.value;
         const [issue] = parsed.issues;
         const keys = issue?.path?.map((part) => String(typeof part === "object" ? part.key : part)) ?? [];
-        throw new Error(`${[role, ...keys].join(".")} does not match ${role}Schema: ${issue?.message}`);
+        // The message of an issue can quote the value.
+        const cause = new Error(issue?.message);
+        throw new AssentError(`${[role, ...keys].join(".")} does not match ${role}Schema`, { cause });
     }
 }
+
+/** Returns the error whose text `summaryOf` omits. */
+const originOf = (error: unknown) => (error instanceof AssentError && error.cause) || error;
 
 /** An ORM can add anything to an argument. That matters only if the compensation reads it, which `guardLost` checks. */
 function tryToStore(argument: unknown): string | undefined {

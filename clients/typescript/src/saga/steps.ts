@@ -1,4 +1,4 @@
-import { BranchRejectedError, PermanentCompensationError, UsageError } from "../api/errors.js";
+import { AssentError, BranchRejectedError, PermanentCompensationError, UsageError } from "../api/errors.js";
 import { DEFAULT_TIMEOUT } from "../api/options.js";
 import type { Equivalent } from "../coordinator/lra.js";
 import { LocalBranch } from "../database/local-branch.js";
@@ -158,7 +158,7 @@ async function runCompensation<Db>(
     const markUnfinished = () => transaction.setResult(row, UNFINISHED + row.result);
     transaction.onRestart(async () => {
         const stored = await transaction.claim(row);
-        if (stored?.result !== row.result) throw new Error("Another request has compensated the step");
+        if (stored?.result !== row.result) throw new AssentError("Another request has compensated the step");
         await markUnfinished();
     });
     await markUnfinished();

@@ -1,3 +1,5 @@
+import { AssentError } from "../api/errors.js";
+
 import { types } from "node:util";
 
 // The stored form of a step's argument and result is JSON in ASCII, or empty for `undefined`. A string that starts with
@@ -11,9 +13,9 @@ type Fields = Record<string, unknown>;
 /** Returns the stored form of a value, or throws if that would change it. `name` starts the paths in a message. */
 export function store(value: unknown, name: string): string {
     const text = toAscii(JSON.stringify(value, replacer(name)) ?? "");
-    if (text.length > MAX_LENGTH) throw new Error(`It exceeds 1 MiB. ${REMEDY}`);
+    if (text.length > MAX_LENGTH) throw new AssentError(`It exceeds 1 MiB. ${REMEDY}`);
     const { changed } = compare(value, restore(text), name);
-    if (changed) throw new Error(`A toJSON method changes ${changed}. ${REMEDY}`);
+    if (changed) throw new AssentError(`A toJSON method changes ${changed}. ${REMEDY}`);
     return text;
 }
 
@@ -74,7 +76,7 @@ function replacer(name: string): (this: Fields, key: string, json: unknown) => u
         const parent = paths.get(this);
         const path = parent === undefined ? name : childPath(parent, this, key);
         const kind = unstorableKind(original, json);
-        if (kind) throw new Error(`${path} is ${kind}, which would come back different. ${REMEDY}`);
+        if (kind) throw new AssentError(`${path} is ${kind}, which would come back different. ${REMEDY}`);
         if (!isObject(json)) return typeof json === "string" && json.startsWith("$") ? `$$${json}` : json;
         const fields = copies.get(json) ?? (isPlain(json) ? json : fieldsOf(json, path));
         copies.set(json, fields);
@@ -111,7 +113,7 @@ function fieldsOf(instance: Fields, path: string): Fields {
         }
     }
     if (Object.keys(fields).length === 0 && String(instance.constructor).includes("this.#"))
-        throw new Error(`${path} has only private fields. ${REMEDY}`);
+        throw new AssentError(`${path} has only private fields. ${REMEDY}`);
     return fields;
 }
 

@@ -1,4 +1,4 @@
-import { BranchRejectedError, messageOf, TransactionAbortedError } from "../api/errors.js";
+import { BranchRejectedError, reasonOf, TransactionAbortedError } from "../api/errors.js";
 
 /** The two parts by which the coordinator groups aborts. Without a service, the failure is this service's own. */
 interface Label {
@@ -25,8 +25,8 @@ export function labelOf(error: unknown, ownName: string): string {
 
 /** Describes the error that has ended a callback. An earlier failure comes first, because it is usually the cause. */
 export function describeFailure(first: Error | undefined, last: unknown): string {
-    const text = messageOf(last);
+    const text = reasonOf(last);
     if (!first) return text;
-    const essence = (first instanceof TransactionAbortedError && first.reason.message) || first.message;
-    return text.includes(essence) ? text : `${messageOf(first)} Then: ${text}`;
+    const essence = (first instanceof TransactionAbortedError && first.reason.message) || reasonOf(first);
+    return text.includes(essence) ? text : `${reasonOf(first)} Then: ${text}`;
 }

@@ -1,4 +1,5 @@
 import { type BareItem, type Item, type List, parseList, serializeList, Token } from "structured-headers";
+import { AssentError } from "../api/errors.js";
 import type { AbortReason } from "../api/errors.js";
 import { PARTICIPANT_ID } from "../api/options.js";
 
@@ -71,7 +72,7 @@ export class Branches {
                 !text(parameters, "endpoint") ||
                 !Number.isInteger(seen)
             ) {
-                throw new Error("Assent-Branch has an entry without a valid participant ID, endpoint or count");
+                throw new AssentError("Assent-Branch has an entry without a valid participant ID, endpoint or count");
             }
             // These describe one response, so the caller of this service must not receive them.
             parameters.delete("transaction");
@@ -84,7 +85,7 @@ export class Branches {
     /** Adds the branch of this service. */
     addOwn(id: string, address: Address, calls: number): void {
         if (this.known.has(id))
-            throw new Error(`A called service also has the participant ID ${id}. Give each database its own.`);
+            throw new AssentError(`A called service also has the participant ID ${id}. Give each database its own.`);
         this.known.set(id, new Map(Object.entries({ ...address, calls })));
     }
 
@@ -95,7 +96,7 @@ export class Branches {
             return;
         }
         if (["endpoint", "token"].some((name) => text(earlier, name) !== text(next, name))) {
-            throw new Error(
+            throw new AssentError(
                 `${id} reported two different branches, because it restarted or another instance responded`,
             );
         }

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { TransactionAbortedError, UsageError, warn } from "../api/errors.js";
+import { summaryOf, TransactionAbortedError, UsageError, warn } from "../api/errors.js";
 import { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
 import { labelled } from "./abort-cause.js";
@@ -179,7 +179,7 @@ export class Scope {
     track(description: string, reads = false): () => void {
         if (this.ended) {
             const message = `${description} was not executed, because the callback of transaction ${this.id} has ended. Await it inside the callback, or start independent work in assent.outside().`;
-            throw this.reject(this.failure ? `${message} The first failure was: ${this.failure.message}` : message);
+            throw this.reject(this.failure ? `${message} The first failure was: ${summaryOf(this.failure)}` : message);
         }
         if (this.state.is("draining") && !reads) throw this.rejectUnawaited(description);
         const operation: Operation = { description, reads };

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { BranchRejectedError, messageOf } from "../api/errors.js";
+import { BranchRejectedError, summaryOf } from "../api/errors.js";
 import { LocalBranch } from "../database/local-branch.js";
 import type { Participant } from "../database/participant-config.js";
 import type { Address } from "../scope/branches.js";
@@ -107,7 +107,7 @@ export class HeldBranch<Db> {
         const { scope, local } = this.running!;
         if (this.calls++ === 0) {
             this.local = local!.continueIn(this.scope);
-            this.local.onLost((error) => void this.discard(`The database connection was lost: ${messageOf(error)}`));
+            this.local.onLost((error) => void this.discard(`The database connection was lost: ${summaryOf(error)}`));
             const expire = () => void this.discard("The deadline has passed.");
             this.expiry = setTimeout(expire, this.scope.deadline.left).unref();
         }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BranchRejectedError, messageOf, UsageError, warn } from "../api/errors.js";
+import { BranchRejectedError, summaryOf, UsageError, warn } from "../api/errors.js";
 import type { CallbackAccess } from "../coordinator/callback-access.js";
 import type { Holding, Participant } from "../database/participant-config.js";
 import { addressesIn, originOf } from "../scope/branches.js";
@@ -147,7 +147,7 @@ export class Holder<Db> {
         const failure = branch.prepare().then(() => {
             if (branch.scope.hooks.length > 0) this.owner.watcher?.watch(branch.scope);
             return undefined;
-        }, messageOf);
+        }, summaryOf);
         this.prepared.set(id, { ...actual, failure });
         if (this.prepared.size > MAX_PREPARED) this.prepared.delete(this.prepared.keys().next().value!);
         return this.owner.pending.track(id, failure);

@@ -1,5 +1,5 @@
 import type { RejectWrite } from "../api/database.js";
-import { BranchRejectedError, messageOf, TransactionAbortedError, UsageError, warn } from "../api/errors.js";
+import { BranchRejectedError, messageOf, summaryOf, TransactionAbortedError, UsageError, warn } from "../api/errors.js";
 import { type AssentOptions, rejectUnknown } from "../api/options.js";
 import { CallbackAccess } from "../coordinator/callback-access.js";
 import { type CoordinatorClient, Coordinators, refusal, type Reply } from "../coordinator/coordinators.js";
@@ -183,7 +183,7 @@ export class Service<Db> {
             if (isolation) await branch?.requireIsolation(isolation);
             return await work(transaction);
         } catch (error) {
-            scope.abort("VOTE_NO", `A step failed inside the transaction: ${messageOf(error)}`, error);
+            scope.abort("VOTE_NO", `A step failed inside the transaction: ${summaryOf(error)}`, error);
             throw error;
         }
     }

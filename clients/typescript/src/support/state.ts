@@ -1,3 +1,5 @@
+import { AssentError } from "../api/errors.js";
+
 /** The current state of an object. It can change only along the declared transitions. */
 export class State<Name extends string> {
     /** @param transitions the possible successors of each state */
@@ -12,7 +14,7 @@ export class State<Name extends string> {
 
     moveTo(next: Name): void {
         if (!this.transitions[this.current].includes(next))
-            throw new Error(`The state "${next}" cannot follow "${this.current}". Report this bug in @assent/client.`);
+            throw new AssentError(`The state "${next}" cannot follow "${this.current}". Report this bug in @assent/client.`);
         this.current = next;
     }
 }

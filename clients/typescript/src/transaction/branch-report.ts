@@ -1,4 +1,5 @@
 import type { ServerResponse } from "node:http";
+import { AssentError } from "../api/errors.js";
 import { overrideHeader } from "../http/responses.js";
 import { describeFailure, labelled } from "../scope/abort-cause.js";
 import { vetoHeader } from "../scope/branches.js";
@@ -84,7 +85,7 @@ export class BranchReport {
         if (this.state.is("failed")) return "keep status";
         const failure = this.state.is("pending") ? this.scope.misuse(EARLY_RESPONSE) : this.scope.failure;
         if (!failure && status < 400) return "keep status";
-        void this.fail(failure ?? labelled(new Error(`The service responded with status ${status}.`), status));
+        void this.fail(failure ?? labelled(new AssentError(`The service responded with status ${status}.`), status));
         return "forbid success";
     }
 

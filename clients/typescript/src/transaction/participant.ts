@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, ServerResponse } from "node:http";
-import { BranchRejectedError, messageOf, UsageError, warn } from "../api/errors.js";
+import { AssentError, BranchRejectedError, reasonOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import { type BranchOptions, MAX_TIMEOUT, oneOf, rejectUnknown } from "../api/options.js";
 import { refusal } from "../coordinator/coordinators.js";
 import type { LocalBranch } from "../database/local-branch.js";
@@ -36,7 +36,7 @@ const scopes = new WeakMap<ServerResponse, Scope>();
 export function failBranch(response: ServerResponse, error: Error): void {
     const scope = scopes.get(response);
     scope?.fail(error);
-    scope?.onLateWork?.(messageOf(error));
+    scope?.onLateWork?.(reasonOf(error));
 }
 
 /** Lets the local transaction of a closed response roll back if it stays idle. A branch has its deadline. */
@@ -142,7 +142,7 @@ async function runBranch<Db, T>(
         if (response.statusCode >= 400 && response.statusCode !== initialStatus && !response.headersSent) {
             forbidSuccess(service, response);
             const status = response.statusCode;
-            await fail(labelled(new Error(`The handler responded with status ${status}.`), status));
+            await fail(labelled(new AssentError(`The handler responded with status ${status}.`), status));
             return result;
         }
         scope.finish();
@@ -218,7 +218,7 @@ async function enlist(service: Service<unknown>, scope: Scope, member: Member): 
     const reply = await service.coordinators
         .post(`/${scope.id}/branches`, { ...member, calls: 0, vote: undefined }, scope.deadline.atMost(ENLIST_TIMEOUT))
         .catch((cause: unknown) => {
-            throw new BranchRejectedError(503, "not-ready", messageOf(cause), { cause });
+            throw new BranchRejectedError(503, "not-ready", summaryOf(cause), { cause });
         });
     if (reply.status <= 201) return;
     const { message } = refusal(`enlist ${member.participant}`, reply);

@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from .._errors import RejectedError, UsageError
+from .._errors import RejectedError, UsageError, sqlstate
 from .._http.headers import Branch
 from .._http.propagation import SECOND_CALL
 from .._log import log
@@ -15,7 +15,7 @@ from .._scopes.context import Context, context, using
 from .._scopes.scope import Scope
 from .._states import require_state
 from .expiry import Expiry
-from .interface import AsyncDatabase, Database, LocalTransaction, literal, sqlstate
+from .interface import AsyncDatabase, Database, LocalTransaction, literal
 from .standby import require_standby
 
 _FAILED_TRANSACTION = "25P02"
@@ -176,7 +176,7 @@ class LocalBranch[D]:
             if sqlstate(error) != _NOT_SUPPORTED:
                 raise
             raise self._scope.misuse(
-                f"PostgreSQL rejected the branch: {str(error).partition('\n')[0]}. A branch and its triggers cannot "
+                f"PostgreSQL rejected the branch (SQLSTATE {_NOT_SUPPORTED}). A branch and its triggers cannot "
                 "use NOTIFY, LISTEN, temporary tables or WITH HOLD cursors. Use an outbox table, a WITH query or an "
                 "ordinary cursor instead."
             ) from error

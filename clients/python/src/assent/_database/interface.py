@@ -175,14 +175,6 @@ def no_connection() -> RejectedError:
     return RejectedError(503, "not-ready", "The pool had no database connection in time. Retry, or enlarge the pool.")
 
 
-def sqlstate(error: BaseException | None) -> str | None:
-    """Returns the SQLSTATE of a driver's exception, or of a library's exception that wraps one."""
-    for candidate in (error, error and error.__cause__):
-        if state := getattr(candidate, "sqlstate", None) or getattr(candidate, "pgcode", None):
-            return str(state)
-    return None
-
-
 def literal(text: str) -> str:
     """Returns an SQL expression for any text. It needs neither escaping nor a driver's style of parameters."""
     return f"pg_catalog.convert_from(pg_catalog.decode('{text.encode().hex()}', 'hex'), 'UTF8')"

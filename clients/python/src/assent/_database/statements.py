@@ -6,11 +6,10 @@ from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass
 from typing import Any
 
-from .._errors import UsageError
+from .._errors import UsageError, sqlstate
 from .._runtime import run_blocking
 from .._scopes.context import INDEPENDENT, context, current_scope
 from .._scopes.scope import Scope
-from .interface import sqlstate
 
 _TEXT = re.compile(r"""\b[eE]'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/|(\$\w*\$).*?\1""", re.DOTALL)
 _ENDS = re.compile(r"(commit|end|abort|prepare\s+transaction|rollback(?!(\s+\w+)?\s+to\b))\b")

@@ -157,7 +157,11 @@ def problem_of(response: httpx.Response, *kinds: str) -> dict[str, Any] | None:
     return problem if response.status_code == 409 and problem.get("type") in types else None
 
 
-def detail_of(response: httpx.Response) -> str:
-    """Returns the service's explanation of an error, after a space."""
-    detail = response.extensions.get("assent_problem", {}).get("detail")
-    return f" {detail[:400]}" if isinstance(detail, str) else ""
+def detail_of(response: httpx.Response, *, own: bool = True) -> str:
+    """Returns the explanation of one of Assent's `own` problems, or else of the application's, after a space.
+
+    The application's can contain customers' data, so it must not become the reason of an abort.
+    """
+    problem = response.extensions.get("assent_problem", {})
+    detail, is_own = problem.get("detail"), str(problem.get("type")).startswith("urn:assent:problem:")
+    return f" {detail[:400]}" if isinstance(detail, str) and is_own == own else ""

@@ -59,7 +59,8 @@ class SagaInitiation:
         """Closes the saga, or cancels it and returns the reason."""
         self.scope.end()
         if failure := self.scope.failure:
-            await self._lra.cancel(self.scope, "exception", getattr(failure, "detail", str(failure)))
+            reason = failure.detail if isinstance(failure, SagaCancelledError) else describe(failure)
+            await self._lra.cancel(self.scope, "exception", reason)
         else:
             await self._lra.close(self.scope)
         return failure

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from weakref import WeakKeyDictionary
 
 from .._database.branch import CommittingBranch, Participant
-from .._database.interface import literal, sqlstate
+from .._database.interface import literal
 from .._database.standby import require_standby
-from .._errors import UsageError
+from .._errors import UsageError, sqlstate
 from .._scopes.scope import Scope
 
 _CREATE = """CREATE TABLE IF NOT EXISTS assent_saga_step (

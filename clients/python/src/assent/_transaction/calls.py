@@ -105,6 +105,8 @@ def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], re
         scope.abort(f"The Assent-Branch header of {describe_call(request)} is invalid: {error}.")
     if not is_optional(request):
         _require_success(scope, request, response)
+    if scope.failure and (detail := detail_of(response, own=False)):
+        scope.failure.add_note(f"{describe_call(request)} responded:{detail}")
 
 
 def _require_undo(scope: Scope, request: httpx.Request, response: httpx.Response, result: str | None) -> None:

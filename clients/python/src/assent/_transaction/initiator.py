@@ -14,6 +14,7 @@ from .._database.branch import LocalBranch, Participant
 from .._errors import (
     AlreadyCommittedError,
     AssentError,
+    AssentError,
     CoordinatorUnavailableError,
     HeuristicOutcomeError,
     OutcomeUnknownError,
@@ -142,7 +143,9 @@ class Initiation[D]:
             return
         if isinstance(failure, TransactionAbortedError):
             raise failure
-        raise TransactionAbortedError(scope.id, str(failure)) from failure
+        # The detail becomes the reason of an enclosing saga or branch.
+        detail = str(failure) if isinstance(failure, AssentError) else describe(failure)
+        raise TransactionAbortedError(scope.id, detail) from failure
 
     async def _request_commit(self, patience: float) -> Reply:
         request = {"branches": [branch.to_json() for branch in self.scope.branches.values()], "wait": "PT3S"}
