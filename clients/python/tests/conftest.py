@@ -8,9 +8,11 @@ import psycopg
 import pytest
 from psycopg_pool import ConnectionPool
 from services import SERVICES, Service
+from signatures import KEY_ID, PUBLIC_KEY
 from support import ALPHA, BETA, COORDINATOR, Counter, identity
 
 from assent import Assent
+from assent._http.callback_auth import CallbackAuthenticator
 from assent.psycopg import Psycopg
 
 
@@ -19,6 +21,17 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         marker = metafunc.definition.get_closest_marker("only")
         names = [name for name in SERVICES if not marker or any(part in name for part in marker.args)]
         metafunc.parametrize("service", names, indirect=True)
+
+
+@pytest.fixture(autouse=True)
+def trust_test_key(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Makes every service accept the key of `signatures`, beside those of the coordinator."""
+    original = CallbackAuthenticator._key
+
+    async def key(self: CallbackAuthenticator, key_id: str) -> str | None:
+        return PUBLIC_KEY if key_id == KEY_ID else await original(self, key_id)
+
+    monkeypatch.setattr(CallbackAuthenticator, "_key", key)
 
 
 @pytest.fixture(scope="session")

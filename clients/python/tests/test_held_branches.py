@@ -15,6 +15,7 @@ import requests
 from fastapi import Depends
 from services import SERVICES, Row, Service, done, serve_wsgi
 from sqlalchemy import text
+from signatures import as_coordinator
 from support import COORDINATOR, Counter, commit_one_of_two, identity
 
 import assent.flask
@@ -342,11 +343,11 @@ def test_endpoint_repeats_its_reply_only_for_the_same_count(
         [own] = branches_of(parse_list(add(holder, counter, tx.http).headers["Assent-Branch"]))
     message = {"transaction": tx.id, "branch": "alpha", "type": "PREPARE", "token": own.token, "calls": 1}
     messages = [message, message | {"calls": 2}, message | {"transaction": "0" * 40}, message | {"branch": "other"}]
-    replies = http.post(own.endpoint, json={"messages": messages}).json()["replies"]
+    replies = http.post(own.endpoint, json={"messages": messages}, auth=as_coordinator).json()["replies"]
     assert [reply.get("state") or reply["vote"] for reply in replies] == ["PREPARED", "NO", "NO"]
-    assert http.post(own.endpoint, json={"messages": messages}, headers={"Origin": "null"}).status_code == 401
-    assert http.post(own.endpoint, json={"messages": [message] * 257}).status_code == 413
-    assert http.post(own.endpoint, json=[]).status_code == 400
+    assert http.post(own.endpoint, json={"messages": messages}).status_code == 401
+    assert http.post(own.endpoint, json={"messages": [message] * 257}, auth=as_coordinator).status_code == 413
+    assert http.post(own.endpoint, json=[], auth=as_coordinator).status_code == 400
 
 
 def test_shutdown_discards_and_names_the_open_branch(counter: Counter, caplog: pytest.LogCaptureFixture) -> None:

@@ -7,6 +7,7 @@ from typing import Any
 import httpx
 import pytest
 from services import Service, done
+from signatures import as_coordinator
 from support import COORDINATOR, Counter, commit_one_of_two
 from test_sagas import CALLER, FRAMEWORKS, ONE, Booking
 
@@ -88,12 +89,12 @@ def test_record_with_a_renamed_parameter_stays_until_a_release_reads_it(
 
     step = service.assent.step(counter.id)(releases[1])
     step.compensation(lambda amount=0: refunds.append(amount))
-    response = http.put(f"{link}/compensate", headers=saga)
+    response = http.put(f"{link}/compensate", headers=saga, auth=as_coordinator)
     assert (response.status_code, records.links()) == (500, [link])
     assert "['price'], but not `amount`" in response.text
 
     step.compensation(refund_either)
     assert response.headers["Assent-Callback"] == "failed"
-    assert http.put(f"{link}/compensate", headers=saga).raise_for_status().headers["Assent-Callback"] == "done"
+    assert http.put(f"{link}/compensate", headers=saga, auth=as_coordinator).raise_for_status().headers["Assent-Callback"] == "done"
     assert (refunds, records.links()) == ([Decimal("0.10")], [])
     http.put(f"{saga['Long-Running-Action']}/cancel")

@@ -51,7 +51,7 @@ def test_compensation_that_middleware_has_intercepted_runs_later(create: Any, se
     with ExitStack() as cleanup:
         pool = cleanup.enter_context(ConnectionPool(BETA, min_size=1, open=False))
         cleanup.enter_context(serve(create(statuses), listener))
-        client = Assent(COORDINATOR, participant="guarded", url=url, secret="own", database=Psycopg(pool))
+        client = Assent(COORDINATOR, participant="guarded", url=url, database=Psycopg(pool))
         charge = client.step("charge")(lambda amount: None)
         charge.compensation(lambda amount: refunds.put(amount))
         with pytest.raises(KeyError), client.saga("pay"):

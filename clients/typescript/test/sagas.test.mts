@@ -22,6 +22,7 @@ import Koa from "koa";
 import mysql2 from "mysql2/promise";
 import { json } from "node:stream/consumers";
 import pg from "pg";
+import "./signatures.mjs";
 import { coordinator, eventually, ignore, POST, serve, signal, Site } from "./support.mjs";
 
 // Each step and compensation appends a row to a journal, so that a repetition shows. No service has a resolver.
@@ -86,6 +87,8 @@ const frameworks = {
     "NestJS on Express": nest(new ExpressAdapter()),
     "NestJS on Fastify": nest(new FastifyAdapter()),
 } satisfies Record<string, Framework>;
+
+const SIGNATURE = "assent-endpoint-signature";
 
 /** Starts a service whose route runs one step, and then calls the next service and ignores its response. */
 async function start(site: Site, framework: Framework = frameworks.Express, secret?: string) {
@@ -310,7 +313,8 @@ for (const { site, assent, url, callbacks, step, audit } of [hotel, airline]) {
             const id = await cancelled(({ id }) => (void slow(id), written.promise), /still running/);
             await audit(id, "do", "undo");
             const headers = { "long-running-action": String(callbacks[0]!.headers["long-running-action"]) };
-            assert.equal((await fetch(url + callbacks[0]!.url, { method: "PUT", headers })).status, 200);
+            const signed = { ...headers, [SIGNATURE]: String(callbacks[0]!.headers[SIGNATURE]) };
+            assert.equal((await fetch(url + callbacks[0]!.url, { method: "PUT", headers: signed })).status, 200);
             assert.equal((await fetch(url, order({ id }, headers))).status, 409, "A late step must not run");
             await audit(id, "do", "undo");
         });
@@ -471,7 +475,6 @@ describe("A saga", { timeout: 120_000 }, () => {
     it("accepts a callback only with the secret or a signature for its service", async () => {
         const secured = await start(alpha, frameworks.Express, "the secret");
         await secured.audit(await cancelled(through(secured.url, airline.url)), "do", "undo");
-        const SIGNATURE = "assent-endpoint-signature";
         const [own, other] = [secured.callbacks[0]!, airline.callbacks.at(-1)!];
         const saga = { "long-running-action": String(own.headers["long-running-action"]) };
         const status = async (url: string, headers: object) =>
@@ -479,7 +482,7 @@ describe("A saga", { timeout: 120_000 }, () => {
         for (const headers of [{}, { authorization: "Bearer wrong" }, { [SIGNATURE]: other.headers[SIGNATURE] }])
             assert.equal(await status(secured.url + own.url, headers), 401);
         assert.equal(await status(secured.url + own.url, { authorization: "Bearer the secret" }), 200);
-        assert.equal(await status(airline.url + other.url, { origin: secured.url }), 401);
+        assert.equal(await status(airline.url + other.url, {}), 401);
         assert.equal(await status(hotel.url + own.url, {}), 404);
     });
 });

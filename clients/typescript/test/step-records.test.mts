@@ -8,6 +8,7 @@ import { endpoints } from "@assent/client/express";
 import { postgres, type PostgresDb } from "@assent/client/pg";
 import pg from "pg";
 import { z } from "zod";
+import { signed } from "./signatures.mjs";
 import { coordinator, ignore, insert, serve, Site } from "./support.mjs";
 
 type Fields = Record<string, unknown>;
@@ -46,7 +47,7 @@ function compensate(first: Definition, argument: Fields, releases = [first], sto
         if (stored) await site.query(`UPDATE assent_saga_step SET argument_json = '${stored}' ${where}`);
         const records = () => site.query(`SELECT step_id, saga_id FROM assent_saga_step ${where}`);
         const [{ step_id, saga_id } = {}] = await records();
-        const headers = { "long-running-action": `${coordinator}/lra-coordinator/${saga_id}` };
+        const headers = { "long-running-action": `${coordinator}/lra-coordinator/${saga_id}`, ...signed("beta", `${url}/assent/v1/branches`) };
         const responses = [];
         for (const release of releases) {
             deploy(release);

@@ -2,13 +2,10 @@
 
 import base64
 import hmac
-import ipaddress
 import re
 import time
 from collections.abc import Callable
 from contextlib import suppress
-
-import httpx
 
 from .coordinators import Coordinators, json_reply
 
@@ -23,7 +20,6 @@ class CallbackAuthenticator:
     def __init__(self, coordinators: Coordinators, participant: str, endpoint: str) -> None:
         self._coordinators = coordinators
         self._subject = f"assent-endpoint {participant} {endpoint}"
-        self._local = _is_loopback(httpx.URL(endpoint).host)
         self._keys: dict[str, str] = {}
         self._requested = self._fetched = float("-inf")
         self._fetching = False
@@ -33,8 +29,6 @@ class CallbackAuthenticator:
             scheme, _, value = (header("Authorization") or "").partition(" ")
             if scheme.lower() == "bearer" and hmac.compare_digest(value.strip().encode(), secret.encode()):
                 return True
-        elif self._local and header("Origin") is None:
-            return True
         for text in (header("Assent-Endpoint-Signature") or "").split()[:_MAX_SIGNATURES]:
             if (parts := _SIGNATURE.fullmatch(text)) and int(parts[2]) > time.time():
                 key = await self._key(parts[1])
@@ -70,10 +64,3 @@ def _verifies(public_key: str, signature: str, message: str) -> bool:
             key.verify(base64.urlsafe_b64decode(f"{signature}=="), message.encode())
             return True
     return False
-
-
-def _is_loopback(host: str) -> bool:
-    try:
-        return ipaddress.ip_address(host).is_loopback
-    except ValueError:
-        return host == "localhost"
