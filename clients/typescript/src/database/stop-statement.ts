@@ -1,14 +1,16 @@
 // A server notices a closed connection only when its statement has ended, and keeps the transaction's locks until then.
 // The request to stop needs a socket of its own, because the application's pool can be exhausted. After a failover or
 // a restart, that socket reaches another server. PostgreSQL then rejects the secret key, but KILL names only a number.
-import { EventEmitter } from "node:events";
-import { connect, type Socket } from "node:net";
+import { EventEmitter, once } from "node:events";
+import { connect, isIP, type Socket } from "node:net";
+import { type ConnectionOptions, connect as connectTls, TLSSocket } from "node:tls";
 import { detached } from "../support/context.js";
 import { Deadline } from "../support/deadline.js";
 
 const TIMEOUT = 2000;
 /** The length and the code with which PostgreSQL's CancelRequest starts. */
 const CANCEL_REQUEST = [16, 80877102];
+const SSL_REQUEST = [8, 80877103];
 
 /** Identifies one run of a MySQL or MariaDB server. The upper bits of UUID_SHORT() are its ID and its start time. */
 export const SERVER_IDENTITY = "SELECT CONCAT_WS(' ', @@hostname, @@port, UUID_SHORT() >> 24)";
@@ -26,7 +28,7 @@ interface PgClient {
     port: number;
     processID: number;
     secretKey: number;
-    connection: { stream: Socket };
+    connection: { stream: Socket; ssl: ConnectionOptions | boolean; sslNegotiation?: string };
 }
 
 interface Mysql2Connection extends EventEmitter {
@@ -89,16 +91,39 @@ async function send(start: () => Request): Promise<void> {
     }
 }
 
-function cancel({ host, port, processID, secretKey, connection: { stream } }: PgClient): Request {
-    // Library internals: the cancellation key and the socket of a pg client.
-    const request = Buffer.alloc(16);
-    [...CANCEL_REQUEST, processID, secretKey].forEach((word, index) => request.writeInt32BE(word, 4 * index));
+function cancel({ host, port, processID, secretKey, connection }: PgClient): Request {
+    // Library internals: the cancellation key, the socket and the TLS options of a pg client.
+    const { stream } = connection;
     const socket = host.startsWith("/")
         ? connect(`${host}/.s.PGSQL.${port}`)
         : connect(stream.remotePort ?? port, stream.remoteAddress ?? host);
-    socket.write(request);
-    const done = new Promise((resolve) => socket.resume().on("error", resolve).on("close", resolve));
+    const done = new Promise((resolve) => {
+        socket.on("error", resolve).on("close", resolve);
+        const ready = stream instanceof TLSSocket ? startTls(socket, host, connection) : Promise.resolve(socket);
+        const request = packet(...CANCEL_REQUEST, processID, secretKey);
+        ready.then((channel) => channel.resume().on("error", resolve).write(request), resolve);
+    });
     return { done, close: () => socket.destroy() };
+}
+
+/** Encrypts a socket as pg has encrypted the connection, because the key lets anyone cancel its statements. */
+async function startTls(socket: Socket, host: string, { ssl, sslNegotiation }: PgClient["connection"]): Promise<Socket> {
+    if (sslNegotiation !== "direct") {
+        socket.write(packet(...SSL_REQUEST));
+        if (String(await once(socket, "data")) !== "S") throw new Error("The server does not accept TLS");
+    }
+    // pg hides the private key from enumeration.
+    const options = typeof ssl === "object" ? { ...ssl, key: ssl.key } : {};
+    const name = isIP(host) ? {} : { servername: host };
+    const secure = connectTls({ socket, host, ALPNProtocols: ["postgresql"], ...options, ...name });
+    await once(secure, "secureConnect");
+    return secure;
+}
+
+function packet(...words: number[]): Buffer {
+    const bytes = Buffer.alloc(4 * words.length);
+    words.forEach((word, index) => bytes.writeInt32BE(word, 4 * index));
+    return bytes;
 }
 
 async function kill(query: (sql: string) => Promise<Rows>, threadId: number, server: string): Promise<void> {
