@@ -135,6 +135,86 @@ describe("A step's value", { timeout: 120_000 }, () => {
     });
 });
 
+describe("A step with a schema", { timeout: 120_000 }, () => {
+    const card = "4000-0000-0000-0002";
+    const order = z.object({ lines: z.array(z.object({ amount: z.number() })), note: z.unknown().optional() });
+    const body = { card, lines: [{ amount: 5, card }], note: { text: "gift" } };
+    const declared = { lines: [{ amount: 5 }], note: { text: "gift" } };
+    const recordOf = async (id: string) =>
+        JSON.stringify(await site.query(`SELECT * FROM assent_saga_step WHERE saga_id LIKE '${id}%'`));
+    const schemas: [string, z.ZodType<Fields>, Fields][] = [
+        ["strips fields", order, declared],
+        ["masks a field", z.object({ card: z.string().transform((text) => text.slice(-4)) }), { card: "0002" }],
+        [
+            "converts a value",
+            order.transform(({ lines, note }) => ({ note, lines: lines.map(({ amount }) => ({ amount: amount * 100 })) })),
+            { ...declared, lines: [{ amount: 500 }] },
+        ],
+        [
+            "returns a Set",
+            order.transform(({ lines }) => ({ amounts: new Set(lines.map(({ amount }) => amount)) })),
+            { amounts: new Set([5]) },
+        ],
+    ];
+
+    for (const [name, schema, output] of schemas) {
+        it(`that ${name} stores no undeclared data, and compensates with the schema's output`, async () => {
+            const seen: unknown[] = [];
+            const definition: Definition = {
+                argumentSchema: schema,
+                resultSchema: schema,
+                run: (argument) => (seen.push(argument), body),
+                compensate: (argument, result) => seen.push(argument, result),
+            };
+            await compensate(definition, body);
+            assert.deepEqual(seen, [output, output, output]);
+            const { assent, step } = deploy(definition);
+            const record = await assent.saga(({ id }) => step(body).then(() => recordOf(id)));
+            assert.ok(record.includes("charge") && !record.includes(card), record);
+        });
+    }
+
+    it("recognizes a repeated call despite a random default, but not another argument", async () => {
+        const argumentSchema = order.extend({ reference: z.string().default(randomUUID) });
+        const { assent, step } = deploy({ argumentSchema, key: () => 1, run: ({ reference }) => reference });
+        await assent.saga(async () => {
+            assert.equal(await step(body), await step({ note: body.note, lines: body.lines }));
+            for (const other of [{ lines: [] }, { reference: "other" }])
+                await assert.rejects(step({ ...body, ...other }), /different argument/);
+        });
+    });
+
+    it("cancels its saga if the caller of a repeated call reads a stripped field of the result", async () => {
+        const { assent, step } = deploy({ resultSchema: order, key: () => 1, run: () => body });
+        const repeating = assent.saga(async () => {
+            assert.equal(await step({}), body);
+            const repeated = (await step({})) as Fields;
+            assert.deepEqual(repeated, declared);
+            assert.throws(() => repeated["card"]);
+        });
+        await assert.rejects(repeating, /lacks result\.card.*resultSchema/);
+    });
+
+    it("compensates and recognizes a record of release 0.0.10, which has all fields", async () => {
+        const stored = `!{}\n${JSON.stringify(body)}`;
+        const [, argumentSchema, output] = schemas[2]!;
+        const definition: Definition = {
+            argumentSchema,
+            key: () => 1,
+            run: () => randomUUID(),
+            compensate: (argument) => assert.deepEqual(argument, output),
+        };
+        assert.deepEqual(await compensate(definition, body, [definition], stored), ["200"]);
+        const { assent, step } = deploy(definition);
+        await assent.saga(async ({ id }) => {
+            const first = await step(body);
+            await site.query(`UPDATE assent_saga_step SET argument_json = '${stored}' WHERE saga_id LIKE '${id}%'`);
+            assert.equal(await step(body), first);
+            await assert.rejects(step({ ...body, lines: [] }), /different argument/);
+        });
+    });
+});
+
 describe("A compensation after a deployment", { timeout: 120_000 }, () => {
     const original: Definition = {
         compensate: ({ account, coupon }) => assert.deepEqual([account, coupon], [1, undefined]),

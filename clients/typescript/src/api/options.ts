@@ -83,9 +83,12 @@ export interface StepDefinition<Db, Argument, Result> extends Pick<BranchOptions
     compensate(argument: Argument, result: Result, db: Db): unknown;
     /** Distinguishes the calls of a step that runs several times in one saga. */
     key?(argument: Argument): string | number | bigint;
-    /** Parses the stored argument for `run` and `compensate`. A record that it rejects waits for another release. */
+    /**
+     * Parses the argument for `run`, and its record for `compensate`. The fields that it strips are not stored. A record
+     * that it rejects waits for another release.
+     */
     argumentSchema?: Schema<Argument> | undefined;
-    /** Parses the stored result for `compensate`. A result that it rejects rolls the step back. */
+    /** Like `argumentSchema`, for the result. A result that it rejects rolls the step back. */
     resultSchema?: Schema<Result> | undefined;
     /** Whether a call without a saga fails with 428, which is the default, or runs and is never compensated. */
     outside?: "refuse" | "local" | undefined;

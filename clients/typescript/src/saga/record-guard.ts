@@ -9,19 +9,19 @@ export interface RecordFacts {
     extended?: string | undefined;
     /** The paths of the fields that the step had, but that the record lacks. */
     lost?: string[];
+    /** The paths of the result's fields that its schema has removed. */
+    stripped?: string[];
+    /** A salted hash of the argument before its schema added defaults, by which a repeated call is recognized. */
+    input?: string | undefined;
 }
-
-const LOST =
-    "which was not stored, as when a toJSON method omits it. " +
-    "Deploy a compensation that reads it from the result or the database.";
 
 /**
  * Returns a restored value in which reading a field that the step had, but the record lacks, throws. Those fields are
  * not enumerable, so the value can still be copied and serialized.
  *
- * @param reject forbids the commit, and returns the error
+ * @param reject fails the work that has read a field, and returns the error
  */
-export function guardLost(value: unknown, path: string, lost: string[], reject: (cause: string) => Error): unknown {
+export function guardLost(value: unknown, path: string, lost: string[], reject: (field: string) => Error): unknown {
     if (!isPlain(value) || !lost.some((field) => field.startsWith(path))) return value;
     const child = (key: string) => guardLost(value[key], childPath(path, value, key), lost, reject);
     const keys = Object.keys(value);
@@ -32,7 +32,7 @@ export function guardLost(value: unknown, path: string, lost: string[], reject: 
         Object.defineProperty(copy, key, {
             configurable: true,
             get() {
-                throw reject(`The compensation reads ${field}, ${LOST}`);
+                throw reject(field);
             },
             set: (value: unknown) => void Object.defineProperty(copy, key, { value, enumerable: true, writable: true }),
         });

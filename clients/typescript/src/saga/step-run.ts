@@ -1,7 +1,8 @@
-import { isDeepStrictEqual } from "node:util";
 import { AssentError, BranchRejectedError, summaryOf, UsageError } from "../api/errors.js";
 import type { Equivalent } from "../coordinator/lra.js";
-import { newToken, type SagaWork } from "../scope/saga-work.js";
+import { digest, newToken, type SagaWork } from "../scope/saga-work.js";
+import { isSame } from "./declared-fields.js";
+import { guardLost } from "./record-guard.js";
 import { PARTIAL, type StepRow, type StoredRow, UNFINISHED } from "./step-table.js";
 import type { StepTransaction } from "./step-transaction.js";
 import type { Step, StepValue } from "./step.js";
@@ -26,19 +27,19 @@ const UNDECIDED =
 export async function runStep<Db>(transaction: StepTransaction<Db>, call: StepCall<Db>): Promise<unknown> {
     const { work, row } = call;
     const stored = await transaction.claim(row);
-    if (stored) requireRetry(work, row, stored);
+    if (stored) requireRetry(call, stored);
     // Only one attempt can commit, so all share the receipt of the success. No other accounts for an existing row.
     const successReceipt = row.id.slice(0, 8);
     const failureReceipt = newToken();
     const join = () => call.join([successReceipt, stored ? successReceipt : failureReceipt]);
     transaction.onRestart(async () => {
-        const earlier = (await transaction.claim(row)) ?? (await findEquivalent(transaction, work, row, await join()));
+        const earlier = (await transaction.claim(row)) ?? (await findEquivalent(transaction, call, await join()));
         if (earlier) throw new AssentError("Another request has run the step");
     });
     let result: unknown;
     try {
         const equivalents = await join();
-        result = stored ? restore(stored.result) : await runUnlessEquivalent(transaction, call, equivalents);
+        result = stored ? storedResult(work, stored) : await runUnlessEquivalent(transaction, call, equivalents);
     } catch (error) {
         // The rollback undoes the whole step, unless it has called another service.
         const sent = transaction.scope.calls.find(({ joined }) => joined);
@@ -60,35 +61,36 @@ export async function runStep<Db>(transaction: StepTransaction<Db>, call: StepCa
 /** Returns the result of an equivalent step that has committed. Without one, runs the step and stores its result. */
 async function runUnlessEquivalent<Db>(
     transaction: StepTransaction<Db>,
-    { work, row, step, argument }: StepCall<Db>,
+    call: StepCall<Db>,
     equivalents: Equivalent[],
 ): Promise<unknown> {
-    const equivalent = await findEquivalent(transaction, work, row, equivalents);
+    const { work, row, step, argument } = call;
+    const equivalent = await findEquivalent(transaction, call, equivalents);
     if (equivalent) {
-        const result = restore(equivalent.result);
+        const result = storedResult(work, equivalent);
         // The work of an equivalent step stays in its own nested saga, so this one has nothing to compensate.
         await transaction.delete(row);
         return result;
     }
     const result = await transaction.invoke((db) => step.definition.run(argument.value, db));
     const { text, facts } = await transaction.scope.inTime(step.acceptResult(argument, result));
-    await transaction.setResult({ ...row, facts }, text);
+    await transaction.setResult({ ...row, facts: { ...row.facts, ...facts } }, text);
     return result;
 }
 
 /** Returns the row that this call has committed in an earlier nested saga. It waits for a running step. */
-async function findEquivalent(
-    transaction: StepTransaction<unknown>,
-    work: SagaWork,
-    row: StepRow,
+async function findEquivalent<Db>(
+    transaction: StepTransaction<Db>,
+    call: StepCall<Db>,
     equivalents: Equivalent[],
 ): Promise<StoredRow | undefined> {
+    const { row } = call;
     for (const { id, kept } of equivalents) {
         const probe = { ...row, id, argument: "" };
         const stored = await transaction.claim(probe);
         if (stored) {
             if (!kept) throw new BranchRejectedError(503, "not-ready", `The step "${row.name}" ${UNDECIDED}`);
-            requireRetry(work, row, stored);
+            requireRetry(call, stored);
             return stored;
         }
         await transaction.delete(probe);
@@ -96,10 +98,21 @@ async function findEquivalent(
     return undefined;
 }
 
+/** Returns the result for a repeated call. Reading a field that only the first call's result had fails the saga. */
+function storedResult(work: SagaWork, { name, result, facts }: StoredRow): unknown {
+    return guardLost(restore(result), "result", facts?.stripped ?? [], (field) =>
+        work.fail(`The step "${name}" was repeated, and its record lacks ${field}. Add that field to resultSchema.`),
+    );
+}
+
 /** Throws unless the call repeats the one that has stored the row. */
-function requireRetry(work: SagaWork, row: StepRow, stored: StoredRow): void {
+function requireRetry<Db>({ work, row, argument }: StepCall<Db>, stored: StoredRow): void {
     if (stored.result.startsWith(UNFINISHED)) throw work.fail(`The step "${row.name}" ${PARTIAL}`);
-    const same = isDeepStrictEqual(restore(row.argument), restore(stored.argument));
+    const same =
+        isSame(argument.text, stored.argument) ||
+        // A record of release 0.0.10 has the argument as it was before its schema.
+        isSame(argument.original, stored.argument) ||
+        (argument.input !== undefined && digest(stored.id, argument.input) === stored.facts?.input);
     if (same && stored.call === row.call && !work.unkeyedSteps.has(row.id)) return;
     throw new UsageError(
         `The step "${row.name}" has already run in saga ${work.id}${same ? "" : ", with a different argument"}. ` +

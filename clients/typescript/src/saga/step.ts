@@ -1,9 +1,10 @@
 import { AssentError, summaryOf, UsageError, warn } from "../api/errors.js";
 import { duration, oneOf, rejectUnknown, type StepDefinition } from "../api/options.js";
 import type { Scope } from "../scope/scope.js";
+import { storedInput, storedOutput } from "./declared-fields.js";
 import { guardLost, type RecordFacts } from "./record-guard.js";
 import type { StoredRow } from "./step-table.js";
-import { addFields, compare, restore, store } from "./stored-values.js";
+import { addFields, compare, canonical, restore, store, tryToStore } from "./stored-values.js";
 
 export type Definition<Db> = StepDefinition<Db, unknown, unknown>;
 
@@ -13,6 +14,10 @@ type Role = "argument" | "result";
 export interface StepValue {
     readonly value: unknown;
     readonly text: string;
+    /** The stored form of the value before its schema, with all fields. It is never written. */
+    readonly original: string;
+    /** The declared part of the input, if `text` has defaults, which can differ when the call is repeated. */
+    readonly input?: string | undefined;
 }
 
 /** The stored form of a result, and the facts that running the step adds to its record. */
@@ -23,6 +28,9 @@ interface StoredResult {
 
 const NAME = /^\w[\w.-]{0,63}$/;
 const MAX_LOST = 100;
+const LOST =
+    "which was not stored, as when a toJSON method omits it. " +
+    "Deploy a compensation that reads it from the result or the database.";
 
 /** A validated definition of a step. It passes values between the application's functions and the step's record. */
 export class Step<Db> {
@@ -57,11 +65,18 @@ export class Step<Db> {
         throw new UsageError(`The key of the step "${this.name}" must be a number or a string that is not blank.`);
     }
 
-    /** Checks that a value can be stored and read back. With a schema, the returned value is the schema's output. */
+    /** Checks that a value can be stored and read back. With a schema, it returns and stores only the declared fields. */
     async accept(role: Role, value: unknown): Promise<StepValue> {
         try {
-            const text = store(value, role);
-            return { text, value: this.definition[`${role}Schema`] ? await this.read(role, text) : value };
+            const original = store(value, role);
+            if (!this.definition[`${role}Schema`]) return { value, text: original, original };
+            const parse = (input: unknown) => this.parse(role, input);
+            const output = await parse(restore(original));
+            const text = await storedOutput(parse, output);
+            if (text === undefined) return { value: output, text: await storedInput(parse, original), original };
+            const hasDefaults = compare(output, restore(original), role).lost.size > 0;
+            const input = hasDefaults ? canonical(await storedInput(parse, original)) : undefined;
+            return { value: output, text, original, input };
         } catch (cause) {
             const message = `The ${role} of the step "${this.name}" cannot be stored as JSON: ${summaryOf(cause)}`;
             throw new UsageError(message, { cause: originOf(cause) });
@@ -70,7 +85,7 @@ export class Step<Db> {
 
     /** Checks the result of `run`, and compares both values with those that the compensation would receive. */
     async acceptResult(argument: StepValue, value: unknown): Promise<StoredResult> {
-        const { text } = await this.accept("result", value);
+        const { text, original } = await this.accept("result", value);
         const stored = await this.read("argument", argument.text);
         const { changed, lost: added } = compare(argument.value, stored, "argument");
         if (changed && !this.warned) {
@@ -81,12 +96,14 @@ export class Step<Db> {
             );
         }
         // After a change, such as a sorted array, an added field could end up in the wrong object.
+        // An ORM can add anything. That matters only if the compensation reads it, which `guardLost` checks.
         const extended = added.size > 0 && !changed ? tryToStore(argument.value) : undefined;
         const lost = [
             ...compare(argument.value, addFields(stored, restore(extended ?? "")), "argument").lost,
-            ...compare(value, restore(text), "result").lost,
+            ...compare(value, restore(original), "result").lost,
         ];
-        return { text, facts: { extended, lost: lost.slice(0, MAX_LOST) } };
+        const stripped = [...compare(restore(original), restore(text), "result").lost].slice(0, MAX_LOST);
+        return { text, facts: { extended, lost: lost.slice(0, MAX_LOST), stripped } };
     }
 
     /** Runs the compensation. If it cannot read the record, the scope fails, even if the application catches the error. */
@@ -94,18 +111,23 @@ export class Step<Db> {
         const unreadable = `The step "${this.name}" cannot read its record, which stays until a release can`;
         const reject = (reason: string, options?: ErrorOptions) =>
             scope.fail(new UsageError(`${unreadable}: ${reason}`, options));
+        const rejectRead = (field: string) => reject(`The compensation reads ${field}, ${LOST}`);
         const read = (role: Role, extended = "") =>
             this.read(role, row[role]).then(
-                (value) => guardLost(addFields(value, restore(extended)), role, row.facts?.lost ?? [], reject),
+                (value) => guardLost(addFields(value, restore(extended)), role, row.facts?.lost ?? [], rejectRead),
                 (error: unknown) => Promise.reject(reject(summaryOf(error), { cause: originOf(error) })),
             );
         return this.definition.compensate(await read("argument", row.facts?.extended), await read("result"), db);
     }
 
     private async read(role: Role, text: string): Promise<unknown> {
+        return this.parse(role, restore(text));
+    }
+
+    private async parse(role: Role, value: unknown): Promise<unknown> {
         const schema = this.definition[`${role}Schema`];
-        if (!schema) return restore(text);
-        const parsed = await schema["~standard"].validate(restore(text));
+        if (!schema) return value;
+        const parsed = await schema["~standard"].validate(value);
         if (!parsed.issues) return parsed.value;
         const [issue] = parsed.issues;
         const keys = issue?.path?.map((part) => String(typeof part === "object" ? part.key : part)) ?? [];
@@ -117,12 +139,3 @@ export class Step<Db> {
 
 /** Returns the error whose text `summaryOf` omits. */
 const originOf = (error: unknown) => (error instanceof AssentError && error.cause) || error;
-
-/** An ORM can add anything to an argument. That matters only if the compensation reads it, which `guardLost` checks. */
-function tryToStore(argument: unknown): string | undefined {
-    try {
-        return store(argument, "argument");
-    } catch {
-        return undefined;
-    }
-}

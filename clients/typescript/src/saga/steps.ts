@@ -80,12 +80,14 @@ export class Steps<Db> {
             if (currentContext()?.local?.open) throw new UsageError(IN_TRANSACTION);
             const argument = await step.accept("argument", input);
             const key = step.keyOf(argument.value);
+            const id = digest(this.service.participant!.id, work.handle, name, key);
             const row = {
-                id: digest(this.service.participant!.id, work.handle, name, key),
+                id,
                 lastingId: work.lasting ? digest(work.call, name, key).slice(0, 32) : undefined,
                 saga: work.handle,
                 name,
                 call: step.definition.key ? undefined : work.call,
+                facts: { input: argument.input && digest(id, argument.input) },
                 argument: argument.text,
             };
             const result = await this.inTransaction(step, { createTable: true }, (transaction) =>

@@ -19,6 +19,24 @@ export function store(value: unknown, name: string): string {
     return text;
 }
 
+/** Like `store`, but returns nothing for a value that cannot be stored. */
+export function tryToStore(value: unknown): string | undefined {
+    try {
+        return store(value, "value");
+    } catch {
+        return undefined;
+    }
+}
+
+/** Returns a stored form that does not depend on the order of fields. */
+export function canonical(text: string): string {
+    const sorted = (_: string, value: unknown) =>
+        isObject(value) && !Array.isArray(value)
+            ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+            : value;
+    return text && JSON.stringify(JSON.parse(text, sorted));
+}
+
 export function toAscii(json: string): string {
     return json.replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
