@@ -14,8 +14,8 @@ import pytest
 import requests
 from fastapi import Depends
 from services import SERVICES, Row, Service, done, serve_wsgi
-from sqlalchemy import text
 from signatures import as_coordinator
+from sqlalchemy import text
 from support import COORDINATOR, Counter, commit_one_of_two, identity
 
 import assent.flask

@@ -36,7 +36,7 @@ forward = httpx.HTTPTransport().handle_request
 def through(
     network: Callable[[httpx.Request], httpx.Response], urls: str = COORDINATOR, **options: Any
 ) -> Assent[None]:
-    return Assent(urls, transport=lambda: httpx.MockTransport(network), **options)
+    return Assent(urls, propagation_hosts="*", transport=lambda: httpx.MockTransport(network), **options)
 
 
 def test_key_commits_once_after_an_aborted_attempt(beta: Assent[Any], counter: Counter) -> None:

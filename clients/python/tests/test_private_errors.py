@@ -4,7 +4,6 @@ Each test plants a card number in a failure, and searches everything that the cl
 """
 
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import unquote
@@ -60,8 +59,7 @@ def test_caught_failure_of_a_transaction_cancels_its_saga_without_its_text(
     client: Assent[Any], network: Recorder
 ) -> None:
     with pytest.raises(TransactionAbortedError), client.saga("pay"), client.transaction() as tx:
-        with suppress(LookupError), client.working(tx._scope, tx._branch):
-            raise LookupError(CARD)
+        tx._scope.fail(LookupError(CARD))  # An adapter records an error like this, even if the application catches it.
     network.assert_sent("exception The application raised LookupError")
 
 

@@ -95,6 +95,9 @@ def test_record_with_a_renamed_parameter_stays_until_a_release_reads_it(
 
     step.compensation(refund_either)
     assert response.headers["Assent-Callback"] == "failed"
-    assert http.put(f"{link}/compensate", headers=saga, auth=as_coordinator).raise_for_status().headers["Assent-Callback"] == "done"
+    assert (
+        http.put(f"{link}/compensate", headers=saga, auth=as_coordinator).raise_for_status().headers["Assent-Callback"]
+        == "done"
+    )
     assert (refunds, records.links()) == ([Decimal("0.10")], [])
     http.put(f"{saga['Long-Running-Action']}/cancel")

@@ -87,7 +87,9 @@ def booking(service: Service, counter: Counter) -> Booking:
 def started(http: httpx.Client) -> Iterator[httpx.Client]:
     """A client in a saga that only the test ends, like that of another LRA library."""
     url = http.post(f"{COORDINATOR}/lra-coordinator/start").raise_for_status().text
-    with httpx.Client(headers={**http.headers, "Long-Running-Action": url}, auth=as_coordinator, timeout=60, trust_env=False) as client:
+    with httpx.Client(
+        headers={**http.headers, "Long-Running-Action": url}, auth=as_coordinator, timeout=60, trust_env=False
+    ) as client:
         yield client
         cancel(client)
 
@@ -248,7 +250,7 @@ def test_only_a_successful_final_callback_deletes_the_record(
     [link] = booking.links()
     other = {"Long-Running-Action": f"{COORDINATOR}/lra-coordinator/other"}
     assert started.put(f"{link}/compensate", headers=other).status_code == 500
-    assert started.put(f"{link}/compensate", auth=None).status_code == 401
+    assert started.put(f"{link}/compensate", auth=httpx.Auth()).status_code == 401
     assert started.put(f"{link}/compensate".replace("/alpha/", "/alfa/")).status_code == 404
     assert started.put(f"{link}/complete", headers={"Long-Running-Action-Parent": "parent"}).status_code == 200
     for booking.in_compensation, status in [(lambda: 1 / 0, 500), (refuse, 409)]:
@@ -311,7 +313,9 @@ def test_service_with_a_secret_and_no_resolver_accepts_only_authenticated_callba
     assent.flask.install(app)
     refunds: SimpleQueue[object] = SimpleQueue()
     with ConnectionPool(BETA, min_size=1, open=False) as pool, serve_wsgi(app, listener):
-        client = Assent(COORDINATOR, participant="payments", url=url, secret="own", transport=WithoutSecret, database=Psycopg(pool))
+        client = Assent(
+            COORDINATOR, participant="payments", url=url, secret="own", transport=WithoutSecret, database=Psycopg(pool)
+        )
 
         @client.step("charge")
         def charge(payment: Payment, note: Any = None) -> Decimal:
@@ -332,7 +336,7 @@ def test_service_with_a_secret_and_no_resolver_accepts_only_authenticated_callba
             ({"Authorization": "Bearer own"}, 200),
         ]:
             link = f"{url}/assent/v1/sagas/payments/charge/{'0' * 64}/compensate"
-            assert started.put(link, headers=headers, auth=None).status_code == status
+            assert started.put(link, headers=headers, auth=httpx.Auth()).status_code == status
         with pytest.raises(UsageError, match="`resolver`"), client.transaction():
             pass
 

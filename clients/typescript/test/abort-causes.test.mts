@@ -73,7 +73,7 @@ describe("An abort", { timeout: 120_000 }, () => {
 
     it("names the class of the application's error", async () => {
         const { message } = await abort(() => Promise.reject(new RangeError("Out of stock")));
-        assert.equal(message, "[web_shop: RangeError] Out of stock");
+        assert.equal(message, "[web_shop: RangeError] The application threw RangeError.");
     });
 
     it("is requested even if the thrown value has no text", async () => {
@@ -103,13 +103,13 @@ describe("An abort", { timeout: 120_000 }, () => {
 
     it("tells the caller of a middle service of the failure behind its status", async () => {
         const { error } = await abort((tx) => tx.fetch(`${url}/middle`, POST));
-        assert.match(String(error), /VOTE_NO: beta: .*responded with 404.*No voucher.*status 502/);
+        assert.match(String(error), /VOTE_NO: beta: .*responded with 404.*status 502/);
     });
 
     it("tells a retry that an earlier call has failed, and why", async () => {
         const refuse = (tx: Transaction<undefined>) => tx.fetch(`${url}/refused`, POST);
         const { error, label } = await abort((tx) => refuse(tx).then(() => refuse(tx)));
-        assert.match(String(error), /earlier call.*responded with 404.*No voucher/);
+        assert.match(String(error), /earlier call.*responded with 404/);
         assert.equal(label, `${host}: 404`);
     });
 });

@@ -164,7 +164,7 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
             assertAborts(/declined/, () => Promise.reject(new Error("declined"))));
 
         it("does not report lost work as success after a caught SQL error", async () => {
-            if (site.postgres) return assertAborts(/duplicate key.*savepoint/s, (db, id) => caught(() => add(db, id)));
+            if (site.postgres) return assertAborts(/SQLSTATE 23505.*savepoint/s, (db, id) => caught(() => add(db, id)));
             await site.assertPresent(
                 await assent.transaction(async ({ db, id }) => {
                     await add(db, id);

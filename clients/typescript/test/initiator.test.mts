@@ -120,7 +120,7 @@ it("sends the secret to coordinators only", async (t) => {
 
 const entry = `"alpha";endpoint="${alpha.participant.resolver}/assent/v1/branches";calls=1`;
 const faults: Record<string, [RegExp, RequestListener]> = {
-    "a lost response": [/fetch failed/, (request) => request.socket.destroy()],
+    "a lost response": [/failed: TypeError \(UND_ERR_SOCKET\)/, (request) => request.socket.destroy()],
     "a redirect": [/307/, (_, response) => response.writeHead(307, { location: "/" }).end()],
     "a malformed header": [
         /valid participant ID/,

@@ -120,7 +120,7 @@ for (const [name, url] of [
             for (const method of ["GET", "POST"]) {
                 await assert.rejects(
                     initiator.transaction((tx) => tx.fetch(url, { method })),
-                    method === "GET" ? /VOTE_NO.*Declined/ : /responded with 500/,
+                    method === "GET" ? /VOTE_NO.*threw Error/ : /responded with 500/,
                 );
             }
         });

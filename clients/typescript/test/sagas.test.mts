@@ -438,7 +438,7 @@ describe("A saga", { timeout: 120_000 }, () => {
 
     it("is cancelled if a step hides an error of PostgreSQL", async () => {
         const book = hotel.step((db) => db.query("SELECT 1 / 0").catch(ignore));
-        await hotel.audit(await cancelled(({ id }) => book(id), /division by zero/));
+        await hotel.audit(await cancelled(({ id }) => book(id), /SQLSTATE 22012/));
     });
 
     it("reports that its timeout has cancelled it", () =>

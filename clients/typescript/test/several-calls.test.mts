@@ -223,7 +223,7 @@ for (const [{ site, url, assent }, other] of [
         });
 
         it("aborts if an optional call fails after a call of its own", () =>
-            assertAborts(/VOTE_NO.*Declined/, () =>
+            assertAborts(/VOTE_NO.*AssertionError/, () =>
                 call(url, () => call(other.url, ignore).then(() => assert.fail("Declined")), OPTIONAL),
             ));
 
@@ -293,7 +293,7 @@ describe("A holder", SLOW, () => {
             call(stock.url, (db) => db.query(`INSERT INTO ts_node VALUES ('${id}', '${parent}')`));
         await assert.rejects(
             initiator.transaction(() => node(child)),
-            /foreign key/,
+            /SQLSTATE 23503/,
         );
         await initiator.transaction(() => node(child).then(() => node(parent)));
     });

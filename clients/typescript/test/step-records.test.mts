@@ -47,7 +47,10 @@ function compensate(first: Definition, argument: Fields, releases = [first], sto
         if (stored) await site.query(`UPDATE assent_saga_step SET argument_json = '${stored}' ${where}`);
         const records = () => site.query(`SELECT step_id, saga_id FROM assent_saga_step ${where}`);
         const [{ step_id, saga_id } = {}] = await records();
-        const headers = { "long-running-action": `${coordinator}/lra-coordinator/${saga_id}`, ...signed("beta", `${url}/assent/v1/branches`) };
+        const headers = {
+            "long-running-action": `${coordinator}/lra-coordinator/${saga_id}`,
+            ...signed("beta", `${url}/assent/v1/branches`),
+        };
         const responses = [];
         for (const release of releases) {
             deploy(release);
@@ -147,7 +150,10 @@ describe("A step with a schema", { timeout: 120_000 }, () => {
         ["masks a field", z.object({ card: z.string().transform((text) => text.slice(-4)) }), { card: "0002" }],
         [
             "converts a value",
-            order.transform(({ lines, note }) => ({ note, lines: lines.map(({ amount }) => ({ amount: amount * 100 })) })),
+            order.transform(({ lines, note }) => ({
+                note,
+                lines: lines.map(({ amount }) => ({ amount: amount * 100 })),
+            })),
             { ...declared, lines: [{ amount: 500 }] },
         ],
         [
@@ -189,7 +195,7 @@ describe("A step with a schema", { timeout: 120_000 }, () => {
         const repeating = assent.saga(async () => {
             assert.equal(await step({}), body);
             const repeated = (await step({})) as Fields;
-            assert.deepEqual(repeated, declared);
+            assert.deepEqual({ ...repeated }, declared);
             assert.throws(() => repeated["card"]);
         });
         await assert.rejects(repeating, /lacks result\.card.*resultSchema/);
@@ -300,7 +306,7 @@ describe('A step with outside: "local"', { timeout: 120_000 }, () => {
         );
         await assert.rejects(
             assent.transaction(() => step({ id, fails: true }).catch(ignore)),
-            /Declined/,
+            /step failed.*AssertionError/,
         );
         assert.equal((await fetch(`${url}/${id}`)).status, 200);
         await site.assertPresent(id);

@@ -30,7 +30,8 @@ export function postgresDialect(query: Query, transaction: string, participant: 
         },
         async check() {
             const [branch] = await query("SELECT pg_catalog.current_setting('assent.branch', true)");
-            if (branch !== transaction + participant) throw new AssentError("A statement has ended or reset the branch");
+            if (branch !== transaction + participant)
+                throw new AssentError("A statement has ended or reset the branch");
         },
         async prepare() {
             // The resolver needs a branch of the pool's role. Deferred triggers run first, in the application's role.

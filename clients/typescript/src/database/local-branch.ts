@@ -1,5 +1,5 @@
 import { type Isolation, ISOLATION_LEVELS } from "../api/database.js";
-import { AssentError, summaryOf, TransactionAbortedError, UsageError } from "../api/errors.js";
+import { AssentError, messageOf, summaryOf, TransactionAbortedError, UsageError } from "../api/errors.js";
 import { MAX_TIMEOUT, oneOf } from "../api/options.js";
 import type { Scope } from "../scope/scope.js";
 import { Deadline } from "../support/deadline.js";
@@ -184,9 +184,13 @@ export class LocalBranch<Db> {
         if (error instanceof UsageError) return this.scope.fail(error);
         const caught = followsEarlierError(error);
         const cause = caught ? (this.guard.lastError ?? error) : error;
-        const remedy = caught ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint." : remedyOfPrepare(error);
+        const remedy = caught
+            ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint."
+            : remedyOfPrepare(error);
+        // The message of one of the resolver's routines is our own.
+        const [explanation = summaryOf(cause)] = /^assent:[a-z-]+: .*/.exec(messageOf(error)) ?? [];
         const action = this.scope.local ? "commit" : "prepare";
-        const message = `${this.participant.id} could not ${action}: ${summaryOf(cause)}${remedy}`;
+        const message = `${this.participant.id} could not ${action}: ${explanation}${remedy}`;
         return this.scope.abort("VOTE_NO", message, cause);
     }
 
@@ -196,7 +200,8 @@ export class LocalBranch<Db> {
      */
     async commit({ replicated = false } = {}): Promise<void> {
         this.scope.check();
-        const late = () => new AssentError("The database did not confirm the commit in time, and may still complete it.");
+        const late = () =>
+            new AssentError("The database did not confirm the commit in time, and may still complete it.");
         const commit = () => new Deadline(COMMIT_TIMEOUT).race(this.dialect.commit?.(), late);
         this.connection.committing = true;
         await (replicated ? this.connection.requireStandby(commit) : commit());

@@ -21,7 +21,11 @@ const OF_ANY_STATEMENT: Remedy[] = [
 ];
 
 const OF_PREPARE: Remedy[] = [
-    ["0A000", /NOTIFY/, "A branch cannot use NOTIFY or LISTEN. Write a row to an outbox table, or notify after the transaction. Check the triggers too."],
+    [
+        "0A000",
+        /NOTIFY/,
+        "A branch cannot use NOTIFY or LISTEN. Write a row to an outbox table, or notify after the transaction. Check the triggers too.",
+    ],
     ["0A000", /temporary/, "A branch cannot use temporary tables. Use a WITH query or an ordinary table."],
     // The routines are missing from the current database, or the user cannot run them there.
     ...[1044, 1305, 1370].map((code): Remedy => [code, /./, DATABASE]),

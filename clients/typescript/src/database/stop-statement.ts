@@ -107,7 +107,11 @@ function cancel({ host, port, processID, secretKey, connection }: PgClient): Req
 }
 
 /** Encrypts a socket as pg has encrypted the connection, because the key lets anyone cancel its statements. */
-async function startTls(socket: Socket, host: string, { ssl, sslNegotiation }: PgClient["connection"]): Promise<Socket> {
+async function startTls(
+    socket: Socket,
+    host: string,
+    { ssl, sslNegotiation }: PgClient["connection"],
+): Promise<Socket> {
     if (sslNegotiation !== "direct") {
         socket.write(packet(...SSL_REQUEST));
         if (String(await once(socket, "data")) !== "S") throw new Error("The server does not accept TLS");

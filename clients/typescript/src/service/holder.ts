@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BranchRejectedError, summaryOf, UsageError, warn } from "../api/errors.js";
+import { BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import type { CallbackAccess } from "../coordinator/callback-access.js";
 import type { Holding, Participant } from "../database/participant-config.js";
 import { addressesIn, originOf } from "../scope/branches.js";
@@ -147,7 +147,7 @@ export class Holder<Db> {
         const failure = branch.prepare().then(() => {
             if (branch.scope.hooks.length > 0) this.owner.watcher?.watch(branch.scope);
             return undefined;
-        }, summaryOf);
+        }, explainFailedPrepare);
         this.prepared.set(id, { ...actual, failure });
         if (this.prepared.size > MAX_PREPARED) this.prepared.delete(this.prepared.keys().next().value!);
         return this.owner.pending.track(id, failure);
@@ -183,4 +183,10 @@ function mismatchOf(actual: Listing, listed: Listing): string | undefined {
         `The branch has run ${Number(actual.calls)} calls, but the initiator has seen ${Number(listed.calls)}. ` +
         "A call was duplicated, or a response was lost."
     );
+}
+
+/** Returns the reason for the NO vote. No handler receives this error, so its full text goes to the log. */
+function explainFailedPrepare(error: unknown): string {
+    warn(`A held branch could not prepare: ${messageOf(error)}`);
+    return summaryOf(error);
 }

@@ -196,7 +196,9 @@ export class Service<Db> {
             id: scope.id,
             db,
             fetch: (input, init) =>
-                scope.local ? this.fetchWithoutTransaction(input, init) : handled(fetchInTransaction(scope, this, input, init)),
+                scope.local
+                    ? this.fetchWithoutTransaction(input, init)
+                    : handled(fetchInTransaction(scope, this, input, init)),
         };
         const outer = currentContext();
         return {

@@ -14,7 +14,9 @@ export class State<Name extends string> {
 
     moveTo(next: Name): void {
         if (!this.transitions[this.current].includes(next))
-            throw new AssentError(`The state "${next}" cannot follow "${this.current}". Report this bug in @assent/client.`);
+            throw new AssentError(
+                `The state "${next}" cannot follow "${this.current}". Report this bug in @assent/client.`,
+            );
         this.current = next;
     }
 }

@@ -71,7 +71,9 @@ class PropagatingTransport(httpx.BaseTransport):
 
 
 class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
-    def __init__(self, propagation_for: Callable[[httpx.URL], Propagation], transport: httpx.AsyncBaseTransport) -> None:
+    def __init__(
+        self, propagation_for: Callable[[httpx.URL], Propagation], transport: httpx.AsyncBaseTransport
+    ) -> None:
         self._propagation_for = propagation_for
         self._transport = transport
 

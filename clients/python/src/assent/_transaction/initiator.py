@@ -14,7 +14,6 @@ from .._database.branch import LocalBranch, Participant
 from .._errors import (
     AlreadyCommittedError,
     AssentError,
-    AssentError,
     CoordinatorUnavailableError,
     HeuristicOutcomeError,
     OutcomeUnknownError,

@@ -30,7 +30,9 @@ def prepare_attempt(scope: Scope, request: httpx.Request) -> None:
         request.headers["Assent-Branches"] = listed
 
 
-def next_attempt(scope: Scope, hosts: PropagationHosts, request: httpx.Request, response: httpx.Response) -> httpx.Request | None:
+def next_attempt(
+    scope: Scope, hosts: PropagationHosts, request: httpx.Request, response: httpx.Response
+) -> httpx.Request | None:
     problem, resends = problem_of(response, "branch-elsewhere"), request.extensions.get(_RESENDS, 0)
     if not problem or "endpoint=" in response.headers.get("Assent-Branch", ""):
         return None
