@@ -14,8 +14,8 @@ _UNTIL = 99_999_999_999
 
 def as_coordinator(request: httpx.Request) -> httpx.Request:
     """An `auth` function, which signs a callback or a message for the participant alpha."""
-    base, _, route = str(request.url).partition("/assent/v1/")
-    endpoint = f"{base}/assent/v1/{'branches' if route.startswith('sagas/') else route}"
+    route = request.url.path.partition("/assent/v1/")[2]
+    endpoint = f"http://{request.url.netloc.decode()}/assent/v1/{'branches' if route.startswith('sagas/') else route}"
     signature = base64.urlsafe_b64encode(_KEY.sign(f"assent-endpoint alpha {endpoint} {_UNTIL}".encode()))
     request.headers["Assent-Endpoint-Signature"] = f"{KEY_ID}.{_UNTIL}.{signature.decode().rstrip('=')}"
     return request

@@ -61,8 +61,9 @@ def test_abort_names_the_failed_call_instead_of_the_later_exception(
         raise KeyError
     [message] = messages
     assert message.startswith(f"[{label}] ")
-    assert text in message
-    assert text in raised.value.__notes__[0]
+    # The text of an application's problem reaches only the calling code.
+    assert (text in message) != (response is not None and b"detail" in response.content)
+    assert text in " ".join(raised.value.__notes__)
 
 
 def test_abort_names_the_initiator_and_its_exception_or_deadline(

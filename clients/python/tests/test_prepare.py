@@ -17,6 +17,6 @@ def test_unpreparable_branch_reports_the_cause_and_remedy_to_its_caller(
         await service.execute(counter.add)
         await service.execute(statement)
 
-    with pytest.raises(TransactionAbortedError, match=r"cannot PREPARE.*outbox table"), beta.transaction() as tx:
+    with pytest.raises(TransactionAbortedError, match=r"SQLSTATE 0A000.*outbox table"), beta.transaction() as tx:
         service.call(tx.http, work)
     assert counter.values() == [0, 0]

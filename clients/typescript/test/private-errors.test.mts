@@ -45,7 +45,8 @@ const failures: Record<string, () => unknown> = {
     query: () => assent.db.query(FAILING),
     caught: () => assent.db.query(FAILING).catch(ignore),
 };
-const hide: ErrorRequestHandler = (_error, _request, response, _next) => void response.status(500).end();
+const hide: ErrorRequestHandler = (_error, _request, response, next) =>
+    response.headersSent ? next() : void response.status(500).end();
 app.use(endpoints(assent))
     .get("/read", (_, response) => void response.end())
     .post("/problem", (_, response) => {

@@ -138,7 +138,8 @@ class Initiation[D]:
         if error is not None:
             # The application's exception is often a consequence, such as a field that an error response lacks.
             if failure is not error and isinstance(failure, TransactionAbortedError):
-                error.add_note(str(failure))
+                for note in (str(failure), *getattr(failure, "__notes__", ())):
+                    error.add_note(note)
             return
         if isinstance(failure, TransactionAbortedError):
             raise failure
