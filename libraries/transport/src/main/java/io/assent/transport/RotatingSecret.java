@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
@@ -16,13 +17,17 @@ import org.slf4j.LoggerFactory;
 /**
  * A configured secret, which has two values while one replaces the other. Both are accepted, and the first is sent.
  *
- * <p>A secret from a file is read again when it is used, at most once per {@link #RELOAD_INTERVAL}. This class is
- * thread-safe.
+ * <p>A secret from a file is read again when it is used, at most once per {@link #RELOAD_INTERVAL}. If the file is
+ * missing or invalid for longer than {@link #GRACE_PERIOD}, the secret is withdrawn. This class is thread-safe.
  */
 public final class RotatingSecret {
 
     public static final Duration RELOAD_INTERVAL = Duration.ofSeconds(1);
 
+    /** How long the last valid contents of a file remain in effect, which bridges its replacement. */
+    public static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
+
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final int MAX_VALUES = 2;
     private static final Pattern SEPARATOR = Pattern.compile("[\\s,]+");
     private static final Pattern HEADER_VALUE = Pattern.compile("[\\t\\x20-\\x7e\\x80-\\xff]+");
@@ -34,7 +39,8 @@ public final class RotatingSecret {
     private final ReentrantLock reloading = new ReentrantLock();
     private volatile long lastRead;
     private volatile List<BearerToken> values;
-    private boolean failing;
+    private long lastValidRead;
+    private boolean withdrawn;
 
     private RotatingSecret(String property, @Nullable Path file, List<BearerToken> values, LongSupplier nanos) {
         this.property = property;
@@ -42,6 +48,7 @@ public final class RotatingSecret {
         this.values = values;
         this.nanos = nanos;
         this.lastRead = nanos.getAsLong();
+        this.lastValidRead = lastRead;
     }
 
     /**
@@ -86,7 +93,7 @@ public final class RotatingSecret {
 
     private static List<BearerToken> read(Path file, String property) {
         try {
-            return parse(Files.readString(file), property);
+            return parse(Files.readString(file).replace(BYTE_ORDER_MARK, ""), property);
         } catch (IOException e) {
             throw new SecurityPropertyException(
                     property + " names " + file + ", which cannot be read ("
@@ -136,18 +143,17 @@ public final class RotatingSecret {
         return nanos.getAsLong() - lastRead >= RELOAD_INTERVAL.toNanos();
     }
 
-    /** Keeps the previous values if the file is missing or half written, so that no caller is locked out. */
     private void reload(Path source) {
         try {
             values = read(source, property);
-            failing = false;
+            lastValidRead = nanos.getAsLong();
+            withdrawn = false;
         } catch (SecurityPropertyException e) {
-            if (!failing) {
-                failing = true;
-                LOG.warn(
-                        "A secret file cannot be used. Its previous contents remain in effect: {} ({})",
-                        source,
-                        e.description());
+            if (!withdrawn && nanos.getAsLong() - lastValidRead > GRACE_PERIOD.toNanos()) {
+                withdrawn = true;
+                // A value that nobody knows, because the absence of a secret means that none is required.
+                values = List.of(BearerToken.of(UUID.randomUUID().toString()));
+                LOG.error("The secret in {} is withdrawn until the file is valid again: {}", source, e.description());
             }
         }
     }
