@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.stream.Stream;
 
 /** File operations that sync their changes to disk before they return. */
@@ -15,7 +17,10 @@ public final class DurableFiles {
 
     private DurableFiles() {}
 
-    /** Creates a directory and its missing parents, and syncs each new name into its parent. Returns the directory. */
+    /**
+     * Creates a directory and its missing parents, and syncs each new name into its parent. Returns the directory. Only
+     * its owner can open a new directory, because the node's data has labels, keys and the secrets of sagas.
+     */
     public static Path createDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent == null) {
@@ -23,12 +28,20 @@ public final class DurableFiles {
         }
         if (!Files.isDirectory(directory)) {
             createDirectories(parent);
-            Files.createDirectories(directory);
+            Files.createDirectories(directory, ownerOnly(directory));
             forceDirectory(parent);
         } else if (Files.isReadable(parent) && Files.isWritable(parent)) {
             forceDirectory(parent); // A process may have created it, and crashed before the sync.
         }
         return directory;
+    }
+
+    private static FileAttribute<?>[] ownerOnly(Path directory) {
+        return directory.getFileSystem().supportedFileAttributeViews().contains("posix")
+                ? new FileAttribute<?>[] {
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"))
+                }
+                : new FileAttribute<?>[0];
     }
 
     /** Atomically moves a file, replacing any existing target. The file's content must already be synced. */
