@@ -49,5 +49,8 @@ management:
         enabled: true
 
 assent:
+  propagation:
+    # A transfer calls only banks.
+    hosts: ${bank.transfer.allowed-hosts:}
   initiator:
     timeout: 20s

@@ -24,6 +24,9 @@ public final class HostList {
     /** A host or bracketed IPv6 address, followed by a port. */
     private static final Pattern WITH_PORT = Pattern.compile("(?:([^:]+)|\\[(.+)]):([0-9]{1,5})");
 
+    /** The names and addresses of the loopback interface. */
+    public static final HostList LOOPBACK = new HostList(List.of("localhost", "127.0.0.0/8", "::1"));
+
     private final List<Entry> entries;
 
     private record Entry(HostRule host, @Nullable Integer port) {

@@ -14,12 +14,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param hosts Hosts that take part in this service's transactions and sagas: host names, patterns such as
  *     *.bank.internal, IP addresses, or CIDR ranges, each with an optional :port. A call to another host carries neither,
- *     and never affects an outcome. Defaults to all hosts.
+ *     and never affects an outcome. * stands for all hosts. Without the list, only loopback takes part, and any other call
+ *     in a transaction or saga is rejected.
  */
 @ConfigurationProperties("assent.propagation")
 public record PropagationProperties(@DefaultValue List<String> hosts) {
 
-    /** Returns whether the host of a URL takes part, or null if all hosts do. */
+    /** Returns whether the host of a URL takes part, or null if there is no list. */
     @Nullable
     Predicate<URI> toPredicate() {
         try {

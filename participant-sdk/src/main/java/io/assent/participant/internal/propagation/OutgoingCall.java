@@ -102,7 +102,7 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
                     host(),
                     method,
                     fixedHeaders.containsKey(Headers.UNPROPAGATED)
-                            ? "List that host in assent.propagation.hosts if the property is set, keep the SDK's interceptor"
+                            ? "List that host in assent.propagation.hosts, keep the SDK's interceptor"
                                     + " in a RestTemplate, and send the request before the transactional method returns."
                             : "Send it from a @DistributedTransactional method. On another thread, bind the"
                                     + " TransactionContext, or wrap the executor for Micrometer's context propagation.");

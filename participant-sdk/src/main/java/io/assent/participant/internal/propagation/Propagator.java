@@ -5,10 +5,12 @@ import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.SafeMethods;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
+import io.assent.participant.internal.saga.SagaWork;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.wire.HeaderValues;
+import io.assent.transport.HostList;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,6 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.util.StringUtils;
 
 /**
  * Decides whether an outgoing request takes part in the transaction or saga of its {@link Caller}, the code that sends
@@ -32,6 +36,9 @@ import org.springframework.http.HttpHeaders;
  *       the request can write, a header <i>marks</i> the request as unpropagated. A participant then rejects it instead
  *       of working independently.
  * </ul>
+ *
+ * <p>Without a list of hosts, only loopback takes part. Any other host may be a participant, which must not stay
+ * outside, or a third party, which must not receive the tokens. A request to it is therefore rejected.
  *
  * <p>This class is thread-safe.
  */
@@ -50,7 +57,7 @@ public final class Propagator {
      * @param coordinators the base URLs that each call in a transaction names in its headers
      * @param acceptsVotes whether the coordinators accept votes that branches give in their responses. If not, no call
      *     requests one
-     * @param listed whether the host of a URL takes part in transactions and sagas, or null if all hosts do
+     * @param listed whether the host of a URL takes part in transactions and sagas, or null if there is no list
      */
     public Propagator(
             List<URI> coordinators,
@@ -99,6 +106,7 @@ public final class Propagator {
      * Starts a call, which the adapter must close.
      *
      * @param template the URI template, or null
+     * @throws IllegalTransactionStateException if it is unknown whether the host takes part
      */
     OutgoingCall start(Caller caller, String method, URI uri, HttpHeaders headers, @Nullable String template) {
         if (takesPart(uri)) {
@@ -110,6 +118,9 @@ public final class Propagator {
         Map<String, String> fixedHeaders = new HashMap<>();
         SagaContext saga = sagaToSend(caller, headers);
         if (saga != null) {
+            if (isUnknown(uri)) {
+                throw reject(uri, saga, caller.transaction());
+            }
             fixedHeaders.put(SagaContext.HEADER, saga.url());
         }
         TransactionContext transaction = caller.transaction();
@@ -122,12 +133,35 @@ public final class Propagator {
             fixedHeaders.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
             return callWithoutTransaction(saga, method, uri, fixedHeaders);
         }
+        if (isUnknown(uri)) {
+            inFlight.close();
+            throw reject(uri, /* saga= */ null, transaction);
+        }
         if (saga != null) {
             // No step can run in a transaction, so the saga need not track the call.
             fixedHeaders.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
         }
         TransactionCall.Origin origin = new TransactionCall.Origin(transaction, caller.carried(), inFlight);
         return new TransactionCall(this, origin, method, uri, fixedHeaders, template);
+    }
+
+    private boolean isUnknown(URI uri) {
+        return listed == null && !HostList.LOOPBACK.contains(uri);
+    }
+
+    /** Also fails the saga and the transaction, because a fallback could take the exception for an outage. */
+    private static IllegalTransactionStateException reject(
+            URI uri, @Nullable SagaContext saga, @Nullable TransactionContext transaction) {
+        String problem =
+                "a call to " + CallPath.originOf(uri) + " was not sent, since assent.propagation.hosts is not set";
+        String remedy = "List the hosts of your own services in that property. Calls to other hosts then stay outside.";
+        if (saga != null) {
+            SagaWork.of(saga).onRejectedCall(problem, remedy);
+        }
+        if (transaction != null) {
+            ContextState.of(transaction).abort(problem + ". " + remedy);
+        }
+        return new IllegalTransactionStateException(StringUtils.capitalize(problem) + ". " + remedy);
     }
 
     private static OutgoingCall callWithoutTransaction(
@@ -158,7 +192,7 @@ public final class Propagator {
         return ContextState.of(transaction).tryBeginCall(mustEndFirst);
     }
 
-    /** Returns whether the host of a URL takes part in transactions and sagas. */
+    /** Returns whether the host of a URL may take part in transactions and sagas. */
     boolean takesPart(URI uri) {
         return listed == null || listed.test(uri);
     }

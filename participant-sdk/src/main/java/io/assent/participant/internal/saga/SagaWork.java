@@ -172,6 +172,11 @@ public final class SagaWork {
         add(CallEffect.FAILED);
     }
 
+    /** Notes that the SDK has refused to send a call, so that the saga cannot close without it. */
+    public void onRejectedCall(String cause, String remedy) {
+        addOrReplaceDoubt(cause, Doubt.certainOf(cause, remedy));
+    }
+
     synchronized void add(CallEffect effect) {
         effects.add(effect);
     }

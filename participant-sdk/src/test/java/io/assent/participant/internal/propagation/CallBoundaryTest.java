@@ -35,9 +35,12 @@ import org.springframework.boot.restclient.autoconfigure.RestTemplateAutoConfigu
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.http.client.BufferingClientHttpRequestFactory;
 import org.springframework.http.client.ClientHttpRequestFactory;
+import org.springframework.http.client.SimpleClientHttpRequestFactory;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
@@ -97,6 +100,72 @@ class CallBoundaryTest extends InitiatorFixture {
             assertThat(sdkHeadersAt(bankA)).contains(Headers.TRANSACTION, SagaContext.HEADER);
             assertThat(sdkHeadersAt(bankB)).containsExactlyInAnyOrder(Headers.UNPROPAGATED, "Assent-Call");
             assertThat(bankB.calls().getLast().getHeader("Assent-Call")).isEqualTo("unpropagated");
+        });
+    }
+
+    /** Sends every request to {@code bankB}, whatever host it names. */
+    private RestClient clientOfAnyHost(ApplicationContext context) {
+        ClientHttpRequestFactory direct = new SimpleClientHttpRequestFactory();
+        return context.getBean(RestClient.Builder.class)
+                .requestFactory((uri, method) -> direct.createRequest(URI.create(bankB.url()), method))
+                .build();
+    }
+
+    private static void sendMail(RestClient client) {
+        client.post().uri("http://mail.example/send").retrieve().toBodilessEntity();
+    }
+
+    private static void assertMailIsRejected(RestClient client) {
+        assertThatThrownBy(() -> sendMail(client))
+                .isInstanceOf(IllegalTransactionStateException.class)
+                .hasMessageContainingAll("http://mail.example", "assent.propagation.hosts");
+    }
+
+    @Test
+    void withoutAListACallBeyondLoopbackIsNotSentAndAbortsEvenIfItsRejectionIsCaught() {
+        application().withPropertyValues("assent.propagation.hosts=").run(context -> {
+            RestClient client = context.getBean(RestClient.Builder.class).build();
+            bankA.respondWithBranches(A);
+
+            assertThatThrownBy(() -> context.getBean(DistributedTransactionTemplate.class)
+                            .executeWithoutResult(transaction -> {
+                                post(client, bankA);
+                                assertMailIsRejected(clientOfAnyHost(context));
+                            }))
+                    .hasMessageContaining("assent.propagation.hosts");
+
+            assertThat(coordinator.requests()).endsWith("abort");
+            assertThat(sdkHeadersAt(bankA)).contains(Headers.TRANSACTION);
+            assertThat(bankB.calls()).isEmpty();
+        });
+    }
+
+    @Test
+    void withoutAListACallBeyondLoopbackIsRejectedInASagaAndUntouchedOutside() {
+        application().withPropertyValues("assent.propagation.hosts=").run(context -> {
+            RestClient client = clientOfAnyHost(context);
+            bankB.respond(aResponse());
+
+            SagaContext.Scope inSaga = SagaContext.of(SAGA.url()).bind();
+            try (inSaga) {
+                assertMailIsRejected(client);
+            }
+            assertThat(bankB.calls()).isEmpty();
+
+            sendMail(client);
+            assertThat(sdkHeadersAt(bankB)).isEmpty();
+        });
+    }
+
+    @Test
+    void asteriskDeclaresEveryHost() {
+        application().withPropertyValues("assent.propagation.hosts=*").run(context -> {
+            bankB.respondWithBranches(A);
+
+            context.getBean(DistributedTransactionTemplate.class)
+                    .executeWithoutResult(transaction -> sendMail(clientOfAnyHost(context)));
+
+            assertThat(sdkHeadersAt(bankB)).contains(Headers.TRANSACTION);
         });
     }
 
