@@ -151,6 +151,7 @@ class ArchitectureTest {
             ACTION,
             "actions reach the database only through their journal",
             ROOT,
+            CONTEXT,
             STATE,
             ACTION_API,
             JOURNAL,

@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CommitPause;
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.initiator.DistributedTransactions;
@@ -36,6 +37,13 @@ public final class InitiatorAutoConfiguration {
     @Bean
     ServiceSecurity assentServiceSecurity(InitiatorProperties properties, ObjectProvider<SslBundles> bundles) {
         return ServiceSecurity.of(properties.security(), bundles.getIfAvailable(DefaultSslBundleRegistry::new));
+    }
+
+    /** An application that shows its exceptions' messages to any caller may also show them to the coordinators. */
+    @Bean
+    FailureText.Policy assentFailureTextPolicy(Environment environment) {
+        return new FailureText.Policy(
+                "always".equalsIgnoreCase(environment.getProperty("spring.web.error.include-message")));
     }
 
     @Bean

@@ -4,6 +4,7 @@ import io.assent.participant.action.PermanentActionException;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Payload;
 import io.assent.participant.internal.action.journal.PendingAction;
+import io.assent.participant.internal.context.FailureText;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -81,6 +82,6 @@ record ActionCompletion(ActionJournal journal, ActionProperties settings) {
                     details,
                     NestedExceptionUtils.getMostSpecificCause(failure).toString());
         }
-        journal.recordFailure(action, failure.toString(), permanent);
+        journal.recordFailure(action, FailureText.of(failure), permanent);
     }
 }

@@ -5,6 +5,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Intent;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.spring.ActionUnits;
 import io.assent.participant.internal.xa.spring.ActionUnits.WritingUnit;
@@ -78,7 +79,7 @@ public final class JournaledActions implements ActionRunner {
                 return runWithLock(unit, named, stored, lock, reserve);
             } catch (UncheckedIOException e) {
                 // Keeps the work from committing, even if the caller catches the exception.
-                unit.access().recordViolation(String.valueOf(e.getMessage()));
+                unit.access().recordViolation(FailureText.of(e));
                 throw e;
             }
         });
@@ -100,7 +101,8 @@ public final class JournaledActions implements ActionRunner {
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();
             if (context != null) {
-                ContextState.of(context).abort("the action \"" + named.name() + "\" was not recorded: " + e);
+                ContextState.of(context)
+                        .abort("the action \"" + named.name() + "\" was not recorded: " + FailureText.of(e));
             }
             throw e;
         }
@@ -151,7 +153,9 @@ public final class JournaledActions implements ActionRunner {
         } catch (RuntimeException | Error e) {
             // The result's row may exist although the caller sees a failure. A commit would then confirm the action, so
             // this work must not commit.
-            unit.access().recordViolation("the result of the action \"" + handler.name() + "\" was not stored: " + e);
+            unit.access()
+                    .recordViolation(
+                            "the result of the action \"" + handler.name() + "\" was not stored: " + FailureText.of(e));
             throw e;
         }
     }

@@ -3,6 +3,7 @@ package io.assent.participant.internal.initiator;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.FailedCall;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.wire.AbortLabel;
@@ -25,7 +26,7 @@ final class AbortMessages {
      */
     static String describe(TransactionContext context, String initiator, @Nullable Throwable thrown) {
         AbortReason reason = context.rollbackOnlyReason().orElse(AbortReason.of(AbortReason.Code.INITIATOR));
-        String text = thrown == null ? reason.message() : thrown.toString();
+        String text = thrown == null ? reason.message() : FailureText.of(thrown);
         FailedCall call = failedCall(context, thrown);
         if (call != null) {
             return call.label().before(call.explanation() != null ? call.explanation() : text);

@@ -5,6 +5,7 @@ import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.Propagation;
 import io.assent.participant.internal.advice.IdempotencyKey;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.state.ContextState;
@@ -111,7 +112,7 @@ record CoordinatedRunner(
             return work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                markFailed(ContextState.of(context), settings.name() + " failed: " + failure);
+                markFailed(ContextState.of(context), settings.name() + " failed: " + FailureText.of(failure));
             }
             throw failure;
         } finally {

@@ -4,6 +4,7 @@ import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.Propagation;
 import io.assent.participant.internal.advice.IdempotencyKey;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.IncarnationKey;
@@ -84,7 +85,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
             return work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                ContextState.of(context).abort(failure.toString());
+                ContextState.of(context).abort(FailureText.of(failure));
             }
             throw failure;
         }

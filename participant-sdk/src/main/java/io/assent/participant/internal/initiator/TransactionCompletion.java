@@ -8,6 +8,7 @@ import io.assent.participant.DistributedDeadlockException;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.AbortReason;
@@ -201,7 +202,9 @@ final class TransactionCompletion {
         } catch (RuntimeException e) {
             LOG.warn("Failed to prepare the initiator's own branch: transaction={}", context.idIfBegun(), e);
             state.setRollbackOnly(new AbortReason(
-                    AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
+                    AbortReason.Code.VOTE_NO,
+                    null,
+                    "the initiator's own branch could not be prepared: " + FailureText.of(e)));
         }
     }
 

@@ -3,6 +3,7 @@ package io.assent.participant.internal.propagation;
 import io.assent.participant.MalformedBranchFieldException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.FailedCall;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.internal.http.SafeMethods;
@@ -192,7 +193,8 @@ final class TransactionCall extends OutgoingCall {
             abort(
                     AbortReason.Code.INITIATOR,
                     NO_RESPONSE,
-                    "A " + method + " request to " + host + " ended without a response (" + failure + "). Retry the"
+                    "A " + method + " request to " + host + " ended without a response (" + FailureText.of(failure)
+                            + "). Retry the"
                             + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
         }
     }

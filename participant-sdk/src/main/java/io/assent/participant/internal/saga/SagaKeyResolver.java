@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.saga.SagaKeyTable.Row;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaDefinition;
@@ -150,7 +151,7 @@ final class SagaKeyResolver {
         try {
             stored = previous == null ? keys.table().insert(row) : keys.table().replace(previous, row);
         } catch (RuntimeException e) {
-            LraClient.cancelQuietly(() -> requests.cancel(saga, "exception", e.toString()), saga, e);
+            LraClient.cancelQuietly(() -> requests.cancel(saga, "exception", FailureText.of(e)), saga, e);
             throw e;
         }
         if (!stored) {

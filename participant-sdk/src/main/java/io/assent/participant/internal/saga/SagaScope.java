@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.saga.SagaContext;
@@ -99,7 +100,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
             SagaMethods.requireFinished(result, "The saga " + saga + " (\"" + name + "\")");
             failed = isError.test(result);
         } catch (Throwable failure) {
-            LraClient.cancelQuietly(() -> sagas.cancel(saga, "exception", failure.toString()), saga, failure);
+            LraClient.cancelQuietly(() -> sagas.cancel(saga, "exception", FailureText.of(failure)), saga, failure);
             throw failure;
         }
         if (failed) {

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.action.PermanentActionException;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.saga.StepCallbacks;
 import io.assent.participant.internal.saga.StepTable;
@@ -188,7 +189,7 @@ public final class SagaEndpoint extends HttpServlet {
     }
 
     private static String describe(RuntimeException failure) {
-        String text = JsonCodec.redact(failure.toString());
+        String text = JsonCodec.redact(FailureText.of(failure));
         return text.substring(0, Math.min(text.length(), MAX_ERROR_LENGTH));
     }
 }

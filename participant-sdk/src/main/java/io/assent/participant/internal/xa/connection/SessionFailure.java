@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.participant.internal.xa.spring.ErrorMessages;
@@ -60,13 +61,13 @@ final class SessionFailure {
 
     void record(SQLException failure) {
         if (error == null) {
-            error = failure.toString();
+            error = FailureText.of(failure);
         }
         String state = Objects.requireNonNullElse(failure.getSQLState(), "");
         // Class 08 is a connection error. MariaDB's driver reports 25S03 after it has reconnected.
         if (state.startsWith("08") || state.equals("25S03") || failure instanceof SQLRecoverableException) {
             connectionLoss = failure;
-            recordViolation("the database connection was lost: " + failure);
+            recordViolation("the database connection was lost: " + FailureText.of(failure));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.xa.jpa;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
@@ -244,7 +245,7 @@ public final class HibernateSupport implements OrmSupport {
         } catch (RuntimeException e) {
             ContextState.of(context)
                     .abort("The request's entities could not be refreshed. Add @Transactional to the method. Cause: "
-                            + e);
+                            + FailureText.of(e));
         } finally {
             session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
         }

@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.Destination.Hook;
@@ -237,7 +238,9 @@ public class BranchListener implements TransactionExecutionListener {
         try {
             unit.fetchConnection();
         } catch (RuntimeException | Error failure) {
-            unit.access().recordViolation("the local transaction could not obtain its connection: " + failure);
+            unit.access()
+                    .recordViolation(
+                            "the local transaction could not obtain its connection: " + FailureText.of(failure));
         }
     }
 

@@ -35,9 +35,9 @@ public final class ErrorMessages {
                                 .orElse("");
     }
 
-    /** Returns the beginning of a statement on one line. */
+    /** Returns the beginning of a statement on one line, without the literals that can be a customer's data. */
     public static String abbreviate(String sql) {
-        String line = sql.strip().replaceAll("\\s+", " ");
+        String line = sql.strip().replaceAll("\\s+", " ").replaceAll("'[^']*'?|\\b\\d{5,}\\b", "?");
         return line.length() > MAX_SQL_LENGTH ? line.substring(0, MAX_SQL_LENGTH) + "..." : line;
     }
 }

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.state.ContextState;
 import java.lang.reflect.Method;
 import java.sql.SQLException;
@@ -42,7 +43,7 @@ final class PendingRetries {
         List<@Nullable Object> arguments = Arrays.asList(call.getArguments());
         attempts.put(
                 member.context(),
-                new FailedAttempt(call.getMethod(), arguments, failure.toString(), isStaleRead(failure)));
+                new FailedAttempt(call.getMethod(), arguments, FailureText.of(failure), isStaleRead(failure)));
         ContextState.of(member.context()).beforeAnswer(() -> abortIfPending(member));
     }
 

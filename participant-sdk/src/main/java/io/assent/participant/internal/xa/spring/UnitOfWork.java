@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.resource.ResourceBranch;
 import io.assent.participant.internal.state.ContextState;
@@ -145,7 +146,7 @@ final class UnitOfWork implements LiveBranch.Unit {
             try {
                 enter(/* readOnly= */ false, Isolation.DEFAULT);
             } catch (RuntimeException e) {
-                member.setRollbackOnly("the branch could not be opened: " + e.getMessage());
+                member.setRollbackOnly("the branch could not be opened: " + FailureText.of(e));
                 throw e;
             }
         }
@@ -345,7 +346,7 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Records the exception that the unit's method threw. */
     void failed(Throwable thrown) {
-        failure = thrown.toString();
+        failure = FailureText.of(thrown);
     }
 
     /** Keeps callbacks until the outcome is known. */
