@@ -3,10 +3,12 @@
 Usage: participant.py PORT COORDINATORS DATABASE
 
 COORDINATORS is a comma-separated list of URLs. If they have a shared secret, set ASSENT_SECURITY_SECRET.
+It needs the package "cryptography" to verify their signatures.
 """
 
 from __future__ import annotations
 
+import base64
 import hmac
 import json
 import logging
@@ -18,12 +20,15 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass, field
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Literal
 from urllib.request import Request, urlopen
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 PARTICIPANT = "stock"
 INITIAL_STOCK = 100
@@ -133,6 +138,8 @@ class Participant:
     store: Store
     endpoint: str
     coordinators: list[str]
+    keys: dict[str, str] = field(default_factory=dict)
+    keys_requested: float = float("-inf")
 
     def reserve(self, transaction: str, quantity: object) -> Response:
         """Handles the business call. A rejected call does no work, so it reports no branch."""
@@ -190,17 +197,33 @@ class Participant:
                 branch.apply_outcome(item["outcome"])
                 self.store.save(branch)
 
-    def call_coordinator(self, path: str, body: Json, result_field: str) -> Any:
+    def is_signed(self, value: str) -> bool:
+        """Returns whether a value of Assent-Endpoint-Signature is a coordinator's signature for this endpoint."""
+        parts = re.fullmatch(r"([\w-]+)\.([0-9]{1,18})\.([\w-]{86})", value, re.ASCII)
+        if not parts or int(parts[2]) < time.time():
+            return False
+        if parts[1] not in self.keys and time.monotonic() - self.keys_requested > 1:
+            self.keys_requested = time.monotonic()  # A coordinator has a new key after each start.
+            self.keys = {key["id"]: key["publicKey"] for key in self.call_coordinator("/v1/keys", None, "keys") or []}
+        with suppress(KeyError, InvalidSignature):
+            key = Ed25519PublicKey.from_public_bytes(base64.b64decode(self.keys[parts[1]])[-32:])
+            signed = f"assent-endpoint {PARTICIPANT} {self.endpoint} {parts[2]}"
+            key.verify(base64.urlsafe_b64decode(parts[3] + "=="), signed.encode())
+            return True
+        return False
+
+    def call_coordinator(self, path: str, body: Json | None, result_field: str) -> Any:
         """Returns one field of the first successful response, or None if every coordinator fails."""
         headers = {"Content-Type": "application/json"}
         if SECRET:
             headers["Authorization"] = f"Bearer {SECRET}"
+        content = json.dumps(body).encode() if body else None
         for url in random.sample(self.coordinators, len(self.coordinators)):
             try:
-                with urlopen(Request(url + path, json.dumps(body).encode(), headers), timeout=5) as response:
+                with urlopen(Request(url + path, content, headers), timeout=5) as response:
                     return json.load(response)[result_field]
             except (OSError, HTTPException, ValueError, KeyError, TypeError) as error:
-                logging.warning("POST %s%s failed: %r", url, path, error)
+                logging.warning("The request to %s%s failed: %r", url, path, error)
         return None
 
 
@@ -246,7 +269,10 @@ class Handler(BaseHTTPRequestHandler):
 
     def is_authenticated(self) -> bool:
         received = self.headers.get("Authorization", "")
-        return not SECRET or hmac.compare_digest(received.encode(), f"Bearer {SECRET}".encode())
+        if SECRET and hmac.compare_digest(received.encode(), f"Bearer {SECRET}".encode()):
+            return True
+        signatures = self.headers.get("Assent-Endpoint-Signature", "").split()[:32]
+        return any(self.server.participant.is_signed(value) for value in signatures)
 
     def read_body(self) -> bytes:
         if "Transfer-Encoding" not in self.headers:

@@ -60,6 +60,14 @@ class LocalHostsTest {
         assertThat(statusLineWithHost(api, host, "/console/")).endsWith(" " + status);
     }
 
+    @Test
+    void requestWithASecretRevealsThatTheNodeLacksItsOwn() {
+        assertThat(api.get("/v1/participants", "Authorization", "Bearer " + "s".repeat(32))
+                        .expect(ProblemType.UNAUTHENTICATED)
+                        .text("/detail"))
+                .contains("this coordinator has none", "assent.security.secret");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"https://shop.example", "http://localhost.example:8080", "null", "not a URL"})
     void foreignOriginCannotBeginATransaction(String origin) {

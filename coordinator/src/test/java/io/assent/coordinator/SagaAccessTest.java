@@ -29,6 +29,7 @@ import org.springframework.test.context.TestPropertySource;
             "assent.lra.anonymous=true",
             "assent.security.two-person=true",
             "assent.security.participant-secret=participants-" + SagaAccessTest.SECRET,
+            "assent.security.participant-secret-hosts=127.0.0.1",
             "assent.security.clients[0].name=anna",
             "assent.security.clients[0].secret=anna-" + SagaAccessTest.SECRET,
             "assent.security.clients[0].roles=OPERATOR",

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -22,6 +23,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 class StartupTest {
 
     private static final String SECRET = "--assent.security.secret=0123456789abcdef0123456789abcdef";
+
+    private static final String PRIVATE_NETWORK = "--assent.raft.open=true";
 
     private static ConfigurableApplicationContext start(String... settings) {
         List<String> all = new ArrayList<>(List.of("--server.port=0"));
@@ -61,8 +64,30 @@ class StartupTest {
 
     @Test
     void failsOnANonLoopbackAddressWithoutAllowedHosts(CapturedOutput output) {
-        assertRefused(output, "assent.delivery.allowed-hosts", "--server.address=0.0.0.0", SECRET);
+        assertRefused(output, "assent.delivery.allowed-hosts", "--server.address=0.0.0.0", SECRET, PRIVATE_NETWORK);
         assertThat(output.getAll()).doesNotContain("0123456789abcdef");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"server", "management.server"})
+    void failsIfASecretWouldReachANonLoopbackAddressWithoutTls(String port, CapturedOutput output) {
+        assertRefused(
+                output,
+                "Serve HTTPS with " + port + ".ssl.bundle",
+                "--" + port + ".address=0.0.0.0",
+                "--management.server.port=0",
+                "--assent.delivery.allowed-hosts=*.internal",
+                SECRET);
+        assertThat(output.getAll()).contains("assent.raft.open=true");
+    }
+
+    @Test
+    void failsIfTheKeysOfAnIdentityProviderWouldBeFetchedWithoutTls(CapturedOutput output) {
+        assertRefused(
+                output,
+                "would be fetched from http://login.invalid without TLS",
+                "--assent.security.jwt.issuer-uri=http://login.invalid",
+                "--assent.security.jwt.audience=assent");
     }
 
     @Test
@@ -72,7 +97,7 @@ class StartupTest {
 
     @Test
     void startsOnANonLoopbackAddressWithASecretAndAllowedHosts() {
-        start("--server.address=0.0.0.0", SECRET, "--assent.delivery.allowed-hosts=*.internal")
+        start("--server.address=0.0.0.0", SECRET, PRIVATE_NETWORK, "--assent.delivery.allowed-hosts=*.internal")
                 .close();
     }
 

@@ -17,7 +17,9 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.assent.coordinator.leader.LeaderResponse;
+import io.assent.coordinator.security.Caller;
 import io.assent.coordinator.security.CallerAuthenticator;
+import io.assent.coordinator.security.Role;
 import io.assent.coordinator.security.SecurityProperties;
 import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.SystemTest;
@@ -133,6 +135,22 @@ class TokensTest {
             throw new IllegalStateException(e);
         }
         return new String[] {"Authorization", "Bearer " + token.serialize()};
+    }
+
+    @Test
+    void tokenCannotClaimTheRoleOfANodeWithoutAMapping() {
+        String[] header = bearerHeader(
+                KEY,
+                claimsWithRole("").claim("roles", List.of("NODE", "VIEWER")).build());
+
+        Caller caller = TestSecurity.identify(
+                header[1],
+                "jwt.issuer-uri=" + ISSUER.baseUrl(),
+                "jwt.audience=assent",
+                "jwt.name-claim=preferred_username");
+
+        assertThat(caller.is(Role.VIEWER)).isTrue();
+        assertThat(caller.is(Role.NODE)).isFalse();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.assent.resolver;
 
+import io.assent.participant.autoconfigure.InitiatorProperties;
 import io.assent.participant.autoconfigure.ParticipantProperties;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.CommitGate;
@@ -8,8 +9,10 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointProperties;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.web.servlet.handler.MappedInterceptor;
 
 /**
  * Serves the participant endpoint for one database whose branches are prepared by other processes.
@@ -31,7 +34,7 @@ public final class ResolverApplication {
             return;
         }
         SpringApplication application = new SpringApplication(ResolverApplication.class);
-        application.addInitializers(new RequiredSettings());
+        application.addInitializers(new RequiredSettings(), new ManagementAddress());
         application.run(arguments);
     }
 
@@ -44,6 +47,15 @@ public final class ResolverApplication {
     static SchemaHealth schemaHealthIndicator(
             DataSource dataSource, ParticipantProperties properties, ParticipantDatabase.Opened database) {
         return new SchemaHealth(dataSource, properties.schema(), database.sql());
+    }
+
+    /** Leaves only the health endpoint open, because an orchestrator probes it without credentials. */
+    @Bean
+    static MappedInterceptor actuatorAccess(InitiatorProperties properties, WebEndpointProperties actuator) {
+        return new MappedInterceptor(
+                new String[] {actuator.getBasePath() + "/**"},
+                new String[] {actuator.getBasePath() + "/health/**"},
+                ActuatorAccess.of(properties.security()));
     }
 
     /** Clients have no actions. Without this bean, the SDK would look for their table before each commit. */

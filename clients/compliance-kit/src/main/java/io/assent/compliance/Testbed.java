@@ -39,6 +39,8 @@ public final class Testbed implements AutoCloseable {
                 "--spring.config.location=optional:classpath:/",
                 "--assent.node.data-dir=" + directory.resolve("coordinator"),
                 "--assent.delivery.allowed-hosts=localhost," + url.getHost(),
+                // The kit's own messages have no signature, so the service needs to verify none.
+                "--assent.security.participant-secret-hosts=localhost," + url.getHost(),
                 "--assent.delivery.resend-max-delay=250ms",
                 "--assent.delivery.retry-max-delay=1s",
                 // A leader that steps down after a stall would abort the open transactions.

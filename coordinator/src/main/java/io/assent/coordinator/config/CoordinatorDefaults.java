@@ -4,6 +4,7 @@ import io.assent.coordinator.node.OpenFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
+import org.springframework.boot.actuate.autoconfigure.web.server.ManagementPortType;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.boot.env.YamlPropertySourceLoader;
@@ -49,6 +50,13 @@ public final class CoordinatorDefaults implements ApplicationListener<Applicatio
                     .forEach(environment.getPropertySources()::addLast);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+        if (ManagementPortType.get(environment) == ManagementPortType.DIFFERENT) {
+            // Spring Boot's default is every interface, and it rejects this property without a separate port.
+            environment
+                    .getPropertySources()
+                    .addLast(new MapPropertySource(
+                            "assent-management", Map.of("management.server.address", "${server.address}")));
         }
     }
 

@@ -39,9 +39,7 @@ import tools.jackson.core.JacksonException;
  */
 final class ParticipantClient implements AutoCloseable {
 
-    private static final String FILTER_ADVICE =
-            ". If a login filter or a proxy has responded, exempt /assent/ from it, and set"
-                    + " assent.security.require-signature=true in the service";
+    private static final String FILTER_ADVICE = ". If a login filter or a proxy has responded, exempt /assent/ from it";
 
     private static final Logger log = LoggerFactory.getLogger(ParticipantClient.class);
 
@@ -162,10 +160,8 @@ final class ParticipantClient implements AutoCloseable {
     private static String credentialsAdvice(HttpRequest request) {
         return request.headers().firstValue("Authorization").isPresent()
                 ? ": it rejected the secret or the signature. Check its assent.security.secret and its log"
-                : ": it was sent no secret. If it requires assent.security.secret, set that on the coordinators and"
-                        + " list"
-                        + " its host in assent.security.participant-secret-hosts. If it verifies signatures, check"
-                        + " its log";
+                : ": it was sent no secret. If it verifies signatures, check its log. Otherwise list its host in"
+                        + " assent.security.participant-secret-hosts, and use https or set assent.raft.open";
     }
 
     private static DeliveryResult rejected(int status, String advice) {

@@ -28,8 +28,8 @@ import org.springframework.util.unit.DataSize;
  *     directory. Place it on another volume to also detect the loss of the whole data directory.
  * @param sslBundle Name of the SSL bundle (spring.ssl.bundle) that contains this node's certificate and the cluster's
  *     certificate authority. When set, nodes require mutual TLS for replication.
- * @param open Whether to allow replication without TLS on a non-loopback address. Anyone who can reach that address can
- *     then modify the log.
+ * @param open Whether the network is private, so that the replicated log and the credentials in HTTP requests may cross
+ *     it without TLS. Anyone who can read that traffic can then modify the log.
  */
 @ConfigurationProperties("assent.raft")
 public record RaftNodeProperties(

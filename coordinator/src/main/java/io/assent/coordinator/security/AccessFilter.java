@@ -53,23 +53,33 @@ final class AccessFilter extends OncePerRequestFilter {
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
+        Caller caller = admit(request, response);
+        if (caller == null) {
+            return;
+        }
         HttpServletRequest effectiveRequest = request;
+        if (caller.name() != null) {
+            response.setHeader(Headers.CALLER, caller.name());
+            effectiveRequest =
+                    isAuthenticatedByCertificate(request) ? withNodeCredentials(request, caller.name()) : request;
+        }
+        chain.doFilter(effectiveRequest, response);
+    }
+
+    /** Returns the caller if it may send the request. Otherwise writes the rejection, and returns {@code null}. */
+    @Nullable
+    Caller admit(HttpServletRequest request, HttpServletResponse response) {
         try {
             Caller caller = authorize(request);
             caller.attachTo(request);
-            if (caller.name() != null) {
-                response.setHeader(Headers.CALLER, caller.name());
-                effectiveRequest =
-                        isAuthenticatedByCertificate(request) ? withNodeCredentials(request, caller.name()) : request;
-            }
+            return caller;
         } catch (RuntimeException rejection) {
             if (rejection instanceof AccessRejectedException e && e.type() == ProblemType.UNAUTHENTICATED) {
                 response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
             }
             exceptionResolver.resolveException(request, response, null, rejection);
-            return;
+            return null;
         }
-        chain.doFilter(effectiveRequest, response);
     }
 
     private static boolean isAuthenticatedByCertificate(HttpServletRequest request) {

@@ -19,8 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public class AllowedEndpoints {
 
-    private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.0/8", "::1");
-
     /** The maximum number of cached URLs, which equals the default limit on endpoint queues. */
     private static final int MAX_CACHED_URLS = 1_024;
 
@@ -53,7 +51,11 @@ public class AllowedEndpoints {
      * @throws IllegalArgumentException if a rule is not valid
      */
     public AllowedEndpoints(List<String> rules) {
-        this.hosts = new HostList(rules);
+        this(new HostList(rules));
+    }
+
+    private AllowedEndpoints(HostList hosts) {
+        this.hosts = hosts;
     }
 
     /** Returns the list that a property configures, or throws {@link StartupRefusedException} if it is not valid. */
@@ -67,7 +69,7 @@ public class AllowedEndpoints {
 
     /** Returns an allowlist that accepts only {@code localhost} and loopback addresses. */
     public static AllowedEndpoints loopbackOnly() {
-        return new AllowedEndpoints(LOOPBACK);
+        return new AllowedEndpoints(HostList.LOOPBACK);
     }
 
     /**

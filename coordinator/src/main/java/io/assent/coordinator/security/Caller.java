@@ -48,6 +48,10 @@ public record Caller(
         request.setAttribute(ATTRIBUTE, this);
     }
 
+    static boolean isAttachedTo(HttpServletRequest request) {
+        return request.getAttribute(ATTRIBUTE) != null;
+    }
+
     /** Returns whether this caller has all permissions, as {@link #UNRESTRICTED} and {@link #SHARED} do. */
     boolean hasAllPermissions() {
         return participants == null;

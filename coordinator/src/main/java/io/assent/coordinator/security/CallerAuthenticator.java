@@ -166,21 +166,6 @@ public final class CallerAuthenticator {
         return shared;
     }
 
-    /** Returns whether the token is the shared secret or a client's secret. */
-    boolean accepts(BearerToken token) {
-        return (shared != null && shared.accepts(token))
-                || clients.stream()
-                        .flatMap(client -> client.bearerTokens().stream())
-                        .anyMatch(token::matches);
-    }
-
-    /** Returns whether a caller with limited permissions can make this node send a request to an endpoint. */
-    boolean limitedCallersCanNameEndpoints() {
-        Stream<Role> ofClients = clients.stream().flatMap(client -> client.caller().roles().stream());
-        return Stream.concat(ofClients, jwtCallers == null ? Stream.empty() : jwtCallers.possibleRoles().stream())
-                .anyMatch(role -> role != Role.OPERATOR && role != Role.VIEWER && role != Role.PAUSER);
-    }
-
     /**
      * Returns the {@code Authorization} header value for requests to other nodes: the shared secret, or else the secret
      * of the first {@code NODE} client that has one.

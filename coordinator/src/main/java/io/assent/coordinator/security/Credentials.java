@@ -37,12 +37,12 @@ public final class Credentials {
      * Returns the configured credentials.
      *
      * @throws io.assent.transport.SecurityPropertyException if the participant secret is not usable
-     * @throws StartupRefusedException if a host rule is not valid
+     * @throws StartupRefusedException if a host rule is not valid, or the participant secret has no hosts
      */
-    public static Credentials of(SecurityProperties properties, CallerAuthenticator callers) {
+    static Credentials of(SecurityProperties properties, CallerAuthenticator callers, Network network) {
         return new Credentials(
                 callers,
-                ParticipantSecret.of(properties, callers),
+                ParticipantSecret.of(properties, callers, network),
                 new ParticipantHosts(properties.participantHosts()));
     }
 

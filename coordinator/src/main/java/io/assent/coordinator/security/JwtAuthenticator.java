@@ -76,13 +76,6 @@ final class JwtAuthenticator {
         return new JwtAuthenticator(properties, decoder);
     }
 
-    /** Returns the roles that a token can grant. */
-    Collection<Role> possibleRoles() {
-        return properties.roles().isEmpty()
-                ? List.of(Role.values())
-                : properties.roles().values();
-    }
-
     /** Returns whether the text has the form of a JSON Web Token. */
     static boolean isToken(String text) {
         return TOKEN.matcher(text).matches();
@@ -125,8 +118,9 @@ final class JwtAuthenticator {
             if (mapped != null) {
                 roles.add(mapped);
             } else if (properties.roles().isEmpty()) {
+                // NODE can act for any client, so only a mapping grants it.
                 Arrays.stream(Role.values())
-                        .filter(role -> role.name().equals(claimValue))
+                        .filter(role -> role != Role.NODE && role.name().equals(claimValue))
                         .forEach(roles::add);
             }
         }

@@ -1,5 +1,6 @@
 package io.assent.coordinator.security;
 
+import io.assent.transport.BearerToken;
 import io.assent.transport.HostList;
 import io.assent.transport.IpAddresses;
 import jakarta.servlet.http.HttpServletRequest;
@@ -15,6 +16,9 @@ import org.springframework.http.HttpHeaders;
 /**
  * Protects a node without a secret from web pages. A browser on the same machine can reach the loopback interface,
  * either with a cross-origin request or under a foreign name that resolves to it (DNS rebinding).
+ *
+ * <p>Such a node also rejects a bearer token. Its sender believes that the node checks it, so the node's own secret is
+ * missing by mistake.
  */
 public final class LocalHosts {
 
@@ -28,7 +32,7 @@ public final class LocalHosts {
         this.names = names.stream().map(HostList::normalize).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Throws {@link AccessRejectedException} if the request is addressed to a foreign host or has a foreign origin. */
+    /** Throws {@link AccessRejectedException} if the request has a foreign host, a foreign origin or a bearer token. */
     void require(HttpServletRequest request) {
         if (!contains(request.getServerName())) {
             throw AccessRejectedException.forbidden("A coordinator without a secret serves only localhost, loopback"
@@ -39,6 +43,11 @@ public final class LocalHosts {
         if (origin != null && !contains(hostOf(origin))) {
             throw AccessRejectedException.forbidden("A coordinator without a secret rejects requests from web pages on"
                     + " other hosts. The Origin header names another host." + REMEDY);
+        }
+        if (BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION)) != null) {
+            throw AccessRejectedException.unauthenticated("The request has a secret, but this coordinator has none and"
+                    + " would admit anyone. Set assent.security.secret on the coordinator, or remove the caller's"
+                    + " secret.");
         }
     }
 

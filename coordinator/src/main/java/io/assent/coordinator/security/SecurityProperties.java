@@ -24,15 +24,14 @@ import org.springframework.util.Assert;
  *     assent.security.secret. It grants no permissions on the coordinator. Defaults to the shared secret.
  * @param participantSecretFile File that contains the participant secret and is reloaded when it changes.
  * @param participantSecretHosts Hosts that receive the participant secret, in the syntax of
- *     assent.delivery.allowed-hosts. Defaults to all allowed hosts, or to none if the secret also grants access to the
- *     coordinator and callers with limited roles can name endpoints.
+ *     assent.delivery.allowed-hosts. Other hosts receive only a signature.
  * @param participantHosts Hosts to which a participant ID is pinned, such as bank-a=*.bank-a.internal, in the syntax of
  *     assent.delivery.allowed-hosts. Other endpoints are rejected for that ID. Because environment variables lose case
  *     and punctuation, a pin also applies to IDs that differ only in those, unless they have their own pin.
  * @param jwt Authentication with JSON Web Tokens, in addition to the configured clients.
  * @param twoPerson Whether a second operator must confirm the manual resolution of a branch within ten minutes.
- * @param open Whether a node without a secret serves remote callers: on any address, and with any Host and Origin
- *     header.
+ * @param open Whether a node without a secret serves remote callers: on any address, and with any Host, Origin and
+ *     Authorization header.
  */
 @ConfigurationProperties("assent.security")
 public record SecurityProperties(
@@ -94,7 +93,7 @@ public record SecurityProperties(
      * @param audience Value that a token's aud claim must contain. Tokens for other applications are rejected.
      * @param nameClaim Claim that contains the name of the service or person.
      * @param roles Mapping from values of the roles claim to roles, such as assent-admins=OPERATOR. By default, the
-     *     values must be role names.
+     *     values must be the names of roles other than NODE.
      * @param rolesClaim Claim that contains the roles, as a list or a space-separated string. Use dots for a nested
      *     claim, such as realm_access.roles.
      * @param participantsClaim Claim that contains the IDs of the participants for which a PARTICIPANT may act.

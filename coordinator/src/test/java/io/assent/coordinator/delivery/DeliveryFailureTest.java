@@ -225,7 +225,9 @@ class DeliveryFailureTest {
     void sendsTheSecretAsABearerTokenAndOmitsItFromLogsAndErrorsAfterHttp401(CapturedOutput output) {
         String secret = "0123456789abcdefghijklmnopqrstuvwxyz";
         delivery.close();
-        delivery = new DeliveryFixture(new DefaultSslBundleRegistry(), TestSecurity.credentials("secret=" + secret));
+        delivery = new DeliveryFixture(
+                new DefaultSslBundleRegistry(),
+                TestSecurity.credentials("secret=" + secret, "participant-secret-hosts=127.0.0.1"));
         participant.respondAlways(aResponse().withStatus(401));
         delivery.offer(participant, TestMessages.commit(1), listener);
         await().until(() -> listener.errors.size() >= 3);

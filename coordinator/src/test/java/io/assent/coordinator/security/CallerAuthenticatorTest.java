@@ -2,7 +2,6 @@ package io.assent.coordinator.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.entry;
 
 import io.assent.transport.BearerToken;
 import io.assent.transport.RotatingSecret;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -130,22 +130,43 @@ class CallerAuthenticatorTest {
         assertThat(callers.nodeAuthorization()).contains("Bearer " + NEW);
     }
 
-    @Test
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(strings = {"", "hunter2"})
     @ExtendWith(OutputCaptureExtension.class)
-    void anInvalidSecretFileKeepsThePreviousSecretAndIsLoggedOnce(@TempDir Path directory, CapturedOutput output)
-            throws IOException {
+    void secretOfAMissingOrInvalidFileIsWithdrawnAfterTheGracePeriod(
+            String contents, @TempDir Path directory, CapturedOutput output) throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD);
         CallerAuthenticator callers = callers(client("a", null, file));
-
-        for (String bad : new String[] {"", "hunter2"}) {
-            Files.writeString(file, bad);
-            nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
-            assertThat(callerName(callers, OLD)).isEqualTo("a");
+        Files.delete(file);
+        if (contents != null) {
+            Files.writeString(file, contents);
         }
 
-        assertThat(output.getOut())
-                .containsOnlyOnce("A secret file cannot be used")
-                .doesNotContain("hunter2");
+        nanos.addAndGet(RotatingSecret.GRACE_PERIOD.toNanos());
+        assertThat(callerName(callers, OLD)).isEqualTo("a");
+
+        for (int read = 0; read < 2; read++) {
+            nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
+            assertThat(callerName(callers, OLD)).isNull();
+        }
+        assertThat(callers.identify(null)).isNull();
+        assertThat(callers.nodeSecrets())
+                .as("without a secret, the Raft port would admit anyone")
+                .singleElement()
+                .matches(token -> !token.text().equals(OLD));
+        assertThat(output.getOut()).containsOnlyOnce("is withdrawn").doesNotContain("hunter2");
+
+        Files.writeString(file, NEW);
+        nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
+        assertThat(callerName(callers, NEW)).isEqualTo("a");
+    }
+
+    @Test
+    void secretFileMayHaveAByteOrderMarkAndAWindowsLineEnding(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("secret"), "\uFEFF" + OLD + "\r\n");
+
+        assertThat(callerName(callers(client("a", null, file)), OLD)).isEqualTo("a");
     }
 
     /** Otherwise a client whose file was changed by mistake could impersonate the other client. */
@@ -163,28 +184,6 @@ class CallerAuthenticatorTest {
         assertThat(callerName(callers, NEW))
                 .as("a client may list the same secret twice")
                 .isEqualTo("a");
-    }
-
-    @Test
-    void theSecretSentToParticipantsDoesNotAuthenticateAtTheCoordinator() {
-        SecurityProperties settings = TestSecurity.properties(null, null, List.of(client("nodes", NEW, null)), SECRET);
-        CallerAuthenticator callers = TestSecurity.callers(settings);
-        Credentials credentials = Credentials.of(settings, callers);
-
-        assertThat(credentials.forParticipants("http://127.0.0.1/a", List.of()))
-                .containsOnly(entry("Authorization", "Bearer " + SECRET));
-        assertThat(credentials.forNodes()).contains("Bearer " + NEW);
-        assertThat(callers.identify("Bearer " + SECRET)).isNull();
-    }
-
-    @Test
-    void sendsTheSharedSecretToNodesAndParticipantsIfNoOtherIsConfigured() {
-        SecurityProperties settings = settings(SECRET, null);
-        Credentials credentials = Credentials.of(settings, TestSecurity.callers(settings));
-
-        assertThat(credentials.forParticipants("http://127.0.0.1/a", List.of()))
-                .containsOnly(entry("Authorization", "Bearer " + SECRET));
-        assertThat(credentials.forNodes()).contains("Bearer " + SECRET);
     }
 
     @Test

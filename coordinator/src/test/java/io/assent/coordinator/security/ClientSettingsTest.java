@@ -106,7 +106,7 @@ class ClientSettingsTest {
         var settings = TestSecurity.properties(null, null, List.of(GOOD), null);
 
         assertThatThrownBy(() ->
-                        Credentials.of(settings, TestSecurity.callers(settings)).requireForNodes())
+                        TestSecurity.credentials(settings, Network.PRIVATE).requireForNodes())
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("no client in assent.security.clients has the role NODE");
         TestSecurity.credentials().requireForNodes();
@@ -116,7 +116,7 @@ class ClientSettingsTest {
     void rejectsAShortParticipantSecret() {
         var settings = TestSecurity.properties(null, null, List.of(), "hunter2");
 
-        assertThatThrownBy(() -> Credentials.of(settings, TestSecurity.callers(settings)))
+        assertThatThrownBy(() -> TestSecurity.credentials(settings, Network.PRIVATE))
                 .isInstanceOf(SecurityPropertyException.class)
                 .hasMessageContaining("assent.security.participant-secret has 7 characters");
     }

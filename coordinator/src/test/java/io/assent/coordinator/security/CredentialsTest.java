@@ -4,77 +4,37 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.api.Headers;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests which credentials a node sends to which participant endpoint. */
-@ExtendWith(OutputCaptureExtension.class)
 class CredentialsTest {
 
     private static final String SHARED = "shared-0123456789abcdef0123456789abcdef";
-    private static final String CLIENT = "client-0123456789abcdef0123456789abcdef";
     private static final String FOR_PARTICIPANTS = "participants-0123456789abcdef0123456789abcdef";
     private static final String BANK = "http://bank:8091/assent/v1/branches";
     private static final String SHOP = "http://shop:8091/assent";
-
-    private static Credentials withClient(String role, String... more) {
-        Stream<String> client =
-                Stream.of("clients[0].name=shop", "clients[0].secret=" + CLIENT, "clients[0].roles=" + role);
-        Stream<String> participants =
-                Stream.ofNullable(role.equals("PARTICIPANT") ? "clients[0].participants=shop" : null);
-        return TestSecurity.credentials(Stream.of(client, participants, Stream.of(more))
-                .flatMap(each -> each)
-                .toArray(String[]::new));
-    }
 
     private static @Nullable String secretSentTo(String endpoint, Credentials credentials) {
         return credentials.forParticipants(endpoint, List.of("bank-a")).get("Authorization");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"INITIATOR", "PARTICIPANT", "NODE"})
-    void sharedSecretIsNotSentIfALessPrivilegedClientCanRegisterEndpoints(String role, CapturedOutput output) {
-        assertThat(secretSentTo(SHOP, withClient(role, "secret=" + SHARED))).isNull();
-        assertThat(output).contains("No secret is sent to participants", "assent.security.participant-secret-hosts");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"OPERATOR", "VIEWER"})
-    void sharedSecretIsSentIfOnlyItsHoldersCanRegisterEndpoints(String role) {
-        assertThat(secretSentTo(BANK, withClient(role, "secret=" + SHARED))).isEqualTo("Bearer " + SHARED);
-    }
-
     @Test
-    void sharedSecretIsNotSentIfAJwtRoleCanRegisterEndpoints() {
-        String secret = "secret=" + SHARED;
-        String issuer = "jwt.issuer-uri=http://127.0.0.1:1";
-        String audience = "jwt.audience=assent";
+    void participantReceivesOnlyASignatureByDefault() {
+        Credentials credentials = TestSecurity.credentials("secret=" + SHARED);
 
-        assertThat(secretSentTo(SHOP, TestSecurity.credentials(secret, issuer, audience)))
-                .isNull();
-        assertThat(secretSentTo(BANK, TestSecurity.credentials(secret, issuer, audience, "jwt.roles.ops=OPERATOR")))
-                .isEqualTo("Bearer " + SHARED);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {SHARED, CLIENT})
-    void participantSecretIsNotSentIfItAlsoAuthenticatesAtTheCoordinator(String value) {
-        assertThat(secretSentTo(SHOP, withClient("INITIATOR", "secret=" + SHARED, "participant-secret=" + value)))
-                .isNull();
+        assertThat(credentials.forParticipants(BANK, List.of("bank-a"))).containsOnlyKeys(Headers.ENDPOINT_SIGNATURE);
+        assertThat(credentials.forNodes()).contains("Bearer " + SHARED);
     }
 
     @Test
     void secretIsSentOnlyToEndpointsListedInParticipantSecretHosts() {
-        Credentials credentials = withClient("INITIATOR", "secret=" + SHARED, "participant-secret-hosts=bank:8091");
+        Credentials credentials = TestSecurity.credentials("secret=" + SHARED, "participant-secret-hosts=bank:8091");
 
         assertThat(secretSentTo(BANK, credentials)).isEqualTo("Bearer " + SHARED);
         assertThat(secretSentTo(SHOP, credentials)).isNull();
@@ -82,12 +42,31 @@ class CredentialsTest {
     }
 
     @Test
-    void unrestrictedParticipantSecretIsSentWithAWarning(CapturedOutput output) {
-        assertThat(secretSentTo(BANK, withClient("INITIATOR", "participant-secret=" + FOR_PARTICIPANTS)))
+    void participantSecretReplacesTheSharedSecretAndDoesNotOpenTheCoordinator() {
+        SecurityProperties properties = TestSecurity.properties(
+                "secret=" + SHARED, "participant-secret=" + FOR_PARTICIPANTS, "participant-secret-hosts=*");
+
+        assertThat(secretSentTo(BANK, TestSecurity.credentials(properties, Network.PRIVATE)))
                 .isEqualTo("Bearer " + FOR_PARTICIPANTS);
-        assertThat(output)
-                .contains("participant-secret is sent to every allowed host")
-                .doesNotContain(FOR_PARTICIPANTS);
+        assertThat(TestSecurity.callers(properties).identify("Bearer " + FOR_PARTICIPANTS))
+                .isNull();
+    }
+
+    @Test
+    void rejectsAParticipantSecretWithoutHosts() {
+        assertThatThrownBy(() -> TestSecurity.credentials("participant-secret=" + FOR_PARTICIPANTS))
+                .isInstanceOf(StartupRefusedException.class)
+                .hasMessageContaining("no host is declared");
+    }
+
+    @Test
+    void secretCrossesAnUntrustedNetworkOnlyWithTls() {
+        Credentials credentials = TestSecurity.credentials(
+                TestSecurity.properties("secret=" + SHARED, "participant-secret-hosts=*"), Network.UNTRUSTED);
+
+        assertThat(secretSentTo("http://bank/assent", credentials)).isNull();
+        assertThat(secretSentTo("https://bank/assent", credentials)).isEqualTo("Bearer " + SHARED);
+        assertThat(secretSentTo("http://127.0.0.1/assent", credentials)).isEqualTo("Bearer " + SHARED);
     }
 
     @ParameterizedTest

@@ -41,8 +41,15 @@ public final class TestSecurity {
         return CallerAuthenticator.of(properties, new DefaultSslBundleRegistry(), nanos, Duration.ofSeconds(60));
     }
 
+    public static Caller identify(String authorization, String... properties) {
+        return callers(properties(properties)).identify(authorization);
+    }
+
     public static Credentials credentials(String... properties) {
-        SecurityProperties bound = properties(properties);
-        return Credentials.of(bound, callers(bound));
+        return credentials(properties(properties), Network.PRIVATE);
+    }
+
+    static Credentials credentials(SecurityProperties properties, Network network) {
+        return Credentials.of(properties, callers(properties), network);
     }
 }

@@ -83,7 +83,7 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
     }
 
     /** Returns whether the server listens only on a loopback address. */
-    boolean listensOnLoopback() {
+    private boolean listensOnLoopback() {
         InetAddress address = server.getAddress();
         return address != null && address.isLoopbackAddress();
     }

@@ -40,8 +40,8 @@ public record InitiatorProperties(
     /**
      * Properties for authentication between a service and the coordinators.
      *
-     * @param secret Shared secret, at least 32 characters. A participant requires it from coordinators and peers.
-     *     Without client-secret, it is also sent to the coordinators as a bearer token.
+     * @param secret Shared secret, at least 32 characters. A participant accepts it in place of a coordinator's
+     *     signature, and authenticates its peers with it. Without client-secret, it is also sent to the coordinators as a bearer token.
      * @param secretFile File that contains the shared secret. It is reloaded when it changes. During a rotation it
      *     contains two values separated by whitespace: both are accepted, and the first is sent.
      * @param clientSecret Secret of this service, at least 32 characters, which identifies it as one of the
@@ -49,10 +49,10 @@ public record InitiatorProperties(
      * @param clientSecretFile File that contains the client secret. It is reloaded when it changes.
      * @param sslBundle SSL bundle (spring.ssl.bundle.*) for connections to coordinators and peers. Defaults to the
      *     JVM's trust store.
-     * @param requireSignature Whether a participant accepts messages only if a coordinator has signed them for its ID
-     *     and endpoint. The keys are fetched from assent.coordinators.
-     * @param open Whether a participant that is reachable from other hosts may start without authentication. Any client
-     *     could then commit or roll back its branches.
+     * @param requireSignature Whether a participant requires a coordinator's signature even from a caller that has the
+     *     shared secret.
+     * @param open Whether a participant without a shared secret accepts unsigned messages. Any client can then commit
+     *     or roll back its branches.
      */
     public record Security(
             @Nullable String secret,

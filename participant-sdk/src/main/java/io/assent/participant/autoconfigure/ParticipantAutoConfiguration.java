@@ -48,30 +48,11 @@ public final class ParticipantAutoConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(ParticipantAutoConfiguration.class);
 
-    /**
-     * Provides the URL at which coordinators reach this instance. Fails the startup if other hosts could call that
-     * endpoint without authentication, unless {@code assent.security.open} allows that.
-     */
+    /** Provides the URL at which coordinators reach this instance. */
     @Bean
     EndpointUrl assentEndpointUrl(
-            ServerProperties server,
-            ParticipantProperties properties,
-            InitiatorProperties initiator,
-            ServiceSecurity security,
-            ApplicationContext context) {
-        boolean hasWebServer = context instanceof WebServerApplicationContext;
-        EndpointUrl url = new EndpointUrl(server, properties.url(), hasWebServer);
-        boolean reachableFromOtherHosts = hasWebServer && !url.listensOnLoopback();
-        if (reachableFromOtherHosts
-                && !security.protectsEndpoint()
-                && !initiator.security().open()) {
-            throw new StartupRefusedException(
-                    "This participant is reachable from other hosts, and any of them could commit or roll"
-                            + " back its branches.",
-                    "Set assent.security.require-signature=true, or set assent.security.secret to the"
-                            + " cluster's secret. On a trusted network, set assent.security.open=true instead.");
-        }
-        return url;
+            ServerProperties server, ParticipantProperties properties, ApplicationContext context) {
+        return new EndpointUrl(server, properties.url(), context instanceof WebServerApplicationContext);
     }
 
     /** Asks the other participants of a THREE_PHASE transaction for its outcome if no coordinator is reachable. */

@@ -18,15 +18,15 @@ import org.springframework.boot.ssl.SslBundles;
  * <p>A cluster has one of three setups:
  *
  * <ul>
- *   <li>No secret. The service sends none, and only a signature can authenticate a coordinator.
- *   <li>One secret for everyone. The service sends it, and treats every caller that presents it as a coordinator.
+ *   <li>No secret. The service sends none, and requires a coordinator's signature unless it is declared open.
+ *   <li>One secret for everyone. The service sends it, and accepts it in place of a coordinator's signature.
  *   <li>A client secret for each service. The service sends its own to the coordinators. A shared secret then only
  *       authenticates peers, which are the other participants of a transaction.
  * </ul>
  *
  * @param sharedSecret the value of {@code assent.security.secret}, or {@code null}
  * @param clientSecret the secret of this service alone, or {@code null}
- * @param requireSignature whether the endpoint must demand a coordinator's signature in any setup
+ * @param requireSignature whether only a signature identifies a coordinator
  */
 record ServiceSecurity(
         @Nullable RotatingSecret sharedSecret,
@@ -35,10 +35,16 @@ record ServiceSecurity(
         Tls tls) {
 
     static ServiceSecurity of(InitiatorProperties.Security properties, SslBundles bundles) {
+        RotatingSecret shared = read("assent.security.secret", properties.secret(), properties.secretFile());
+        RotatingSecret own =
+                read("assent.security.client-secret", properties.clientSecret(), properties.clientSecretFile());
+        // With client secrets, a service lacks the rights of a coordinator, although it may hold the shared secret. If
+        // that secret still identified a coordinator, any such service could commit or roll back the branches here.
+        boolean onlySignatures = shared == null ? !properties.open() : own != null;
         return new ServiceSecurity(
-                read("assent.security.secret", properties.secret(), properties.secretFile()),
-                read("assent.security.client-secret", properties.clientSecret(), properties.clientSecretFile()),
-                properties.requireSignature(),
+                shared,
+                own,
+                properties.requireSignature() || onlySignatures,
                 Tls.of(ClientSecurity.SSL_BUNDLE, properties.sslBundle(), bundles));
     }
 
@@ -59,13 +65,7 @@ record ServiceSecurity(
     /** Returns the secret with which peers authenticate each other, or null if there is no shared secret. */
     @Nullable
     PeerSecret forPeers() {
-        boolean sharedWithAllServices = clientSecret == null;
-        return sharedSecret == null ? null : new PeerSecret(sharedSecret, sharedWithAllServices);
-    }
-
-    /** Returns whether the participant's endpoint authenticates its callers. */
-    boolean protectsEndpoint() {
-        return sharedSecret != null || requireSignature;
+        return sharedSecret == null ? null : new PeerSecret(sharedSecret);
     }
 
     /**
@@ -75,16 +75,7 @@ record ServiceSecurity(
      * @param acceptsPeers whether peers may ask for the outcome of a transaction
      */
     EndpointAccess endpointAccess(CoordinatorKeys keys, boolean acceptsPeers) {
-        boolean signatureRequired = requireSignature || isSharedSecretOnlyForPeers();
-        return new EndpointAccess(sharedSecret, keys, signatureRequired, forPeers(), acceptsPeers);
-    }
-
-    /**
-     * With client secrets, a service does not have the rights of a coordinator, although it may hold the shared secret.
-     * If that secret still identified a coordinator, any such service could commit or roll back the branches here.
-     */
-    private boolean isSharedSecretOnlyForPeers() {
-        return sharedSecret != null && clientSecret != null;
+        return new EndpointAccess(sharedSecret, keys, requireSignature, forPeers(), acceptsPeers);
     }
 
     /**

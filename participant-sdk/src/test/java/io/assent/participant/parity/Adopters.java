@@ -97,7 +97,9 @@ final class Adopters implements AutoCloseable {
 
     WebApplicationContextRunner addTo(WebApplicationContextRunner runner) {
         return runner.withPropertyValues(
-                        "assent.coordinators=" + coordinator(), "assent.participant.url=http://127.0.0.1:1")
+                        "assent.coordinators=" + coordinator(),
+                        "assent.participant.url=http://127.0.0.1:1",
+                        "assent.security.open=true")
                 .withBean(NextWork.class, () -> next)
                 .withBean(Controller.class);
     }

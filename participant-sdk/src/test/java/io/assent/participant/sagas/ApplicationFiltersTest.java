@@ -128,7 +128,7 @@ class ApplicationFiltersTest extends HotelFixture {
     @MethodSource("filters")
     void coordinatorsAndPeersReachTheEndpoints(Filter filter) throws Exception {
         Lra saga = bookBehind(filter);
-        PeerSecret peer = new PeerSecret(RotatingSecret.fixed("secret", FakeLraCoordinator.SECRET), false);
+        PeerSecret peer = new PeerSecret(RotatingSecret.fixed("secret", FakeLraCoordinator.SECRET));
         steps.next(() -> {
             throw new IllegalStateException("not yet");
         });
@@ -249,7 +249,7 @@ class ApplicationFiltersTest extends HotelFixture {
 
     /** Follows the remedy in a coordinator's message about a login filter, in a service that has no secret. */
     @Test
-    void exemptEndpointWithRequiredSignaturesServesOnlyCoordinators() throws Exception {
+    void exemptEndpointWithoutASecretServesOnlySignedRequests() throws Exception {
         String keyId = "0123456789abcdef";
         KeyPair keys =
                 KeyPairGenerator.getInstance(CoordinatorSignature.ALGORITHM).generateKeyPair();
@@ -263,7 +263,7 @@ class ApplicationFiltersTest extends HotelFixture {
         try (ConfigurableApplicationContext signed = Hotel.builder(coordinator.url(), newDatabase(), newDatabase())
                 .sources(Filters.class)
                 .initializers(ApplicationFiltersTest::removeSecret)
-                .run("--assent.security.require-signature=true")) {
+                .run()) {
             signed.getBean(Filters.class).current = EXEMPTING_LOGIN;
             signed.getBean(InProcessCoordinator.class).publish(published);
             URI endpoint = URI.create(

@@ -24,8 +24,10 @@ public final class PlainHttp {
         }
     }
 
-    public static HttpResponse<String> get(String url) throws IOException {
-        return send(HttpRequest.newBuilder(URI.create(url)).GET());
+    /** The headers alternate between names and values. */
+    public static HttpResponse<String> get(String url, String... headers) throws IOException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url));
+        return send(headers.length == 0 ? request : request.headers(headers));
     }
 
     /** Posts JSON. The headers alternate between names and values. */

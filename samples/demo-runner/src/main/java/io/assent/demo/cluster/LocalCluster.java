@@ -84,7 +84,9 @@ public final class LocalCluster implements AutoCloseable {
                 coordinatorsArgument(),
                 "--bank.transfer.prepare-early=" + prepareEarly,
                 // Lets the banks query each other under three-phase commit. The other protocols ignore it.
-                "--assent.participant.peers=true"));
+                "--assent.participant.peers=true",
+                // The banks have no secret with which they could sign those queries.
+                "--assent.security.open=true"));
         return hosts.apply(id).server(id, url, program, arguments, directory);
     }
 

@@ -100,7 +100,7 @@ record Defect(Scenario scenario, String description, String observation, boolean
                     Scenario.WRONG_SECRET,
                     "checks only a secret that is present",
                     "with no secret",
-                    new Edit("return not SECRET or", "return not received or")),
+                    new Edit("if SECRET and hmac", "if not received or hmac")),
             fails(
                     Scenario.MALFORMED_ID,
                     "validates only a prefix of the ID",

@@ -65,7 +65,6 @@ class ConfigurationPageTest {
             "assent.participant.url",
             "assent.propagation.hosts",
             "assent.security.client-secret-file",
-            "assent.security.require-signature",
             "assent.security.secret-file",
             "assent.security.ssl-bundle");
 

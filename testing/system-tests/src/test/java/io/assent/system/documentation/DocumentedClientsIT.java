@@ -37,6 +37,9 @@ class DocumentedClientsIT {
 
     private static final Path EXAMPLES = Repository.path("docs/examples");
 
+    /** Authenticates the messages that the tests send themselves. Those of the coordinator have only its signature. */
+    private static final String SECRET = "the-secret-of-the-documented-participant";
+
     @TempDir
     static Path coordinatorDirectory;
 
@@ -59,7 +62,7 @@ class DocumentedClientsIT {
         new RequiredProgram("curl", "curl").assumeInstalled();
         servers = new ServerGroup(coordinatorDirectory);
         coordinator =
-                servers.startCoordinator(TestJars.coordinator().program()).url().toString();
+                servers.startCoordinator(TestJars.coordinator().program(), "--assent.security.open=true").url().toString();
         servers.awaitReady();
     }
 
@@ -78,8 +81,18 @@ class DocumentedClientsIT {
                 coordinators,
                 directory.resolve("stock.db").toString());
         participant = new ChildProcess("participant", command, directory);
-        participant.start();
+        participant.startWith(environment -> environment.put("ASSENT_SECURITY_SECRET", SECRET));
         participant.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(stock) == 200);
+    }
+
+    @Test
+    void participantRejectsAMessageWithoutAValidSignature() throws Exception {
+        String forged = "0123456789abcdef." + Long.MAX_VALUE / 10 + "." + "A".repeat(86);
+
+        assertThat(PlainHttp.post(stock + "/assent", "{}").statusCode()).isEqualTo(401);
+        assertThat(PlainHttp.post(stock + "/assent", "{}", "Assent-Endpoint-Signature", forged)
+                        .statusCode())
+                .isEqualTo(401);
     }
 
     @Test
@@ -294,7 +307,7 @@ class DocumentedClientsIT {
         String message = """
                 {"messages":[{"transaction":"%s","branch":"stock","type":"%s","protocol":"TWO_PHASE","term":%d,
                 "calls":%d,"participants":[{"participant":"%s"}]}]}""".formatted(id, type, term, calls, member);
-        return PlainHttp.post(stock + "/assent", message).body();
+        return PlainHttp.post(stock + "/assent", message, "Authorization", "Bearer " + SECRET).body();
     }
 
     private int freeStock() {

@@ -174,7 +174,7 @@ final class ResolverFixture implements AutoCloseable {
     void awaitScan() {
         Polling.until("the resolver finds the branch", Timeouts.CONDITION, () -> {
             try {
-                return PlainHttp.get(resolver.url() + "/actuator/prometheus")
+                return PlainHttp.get(resolver.url() + "/actuator/prometheus", "Authorization", "Bearer " + SECRET)
                         .body()
                         .lines()
                         .anyMatch(line -> line.matches("assent_participant_branches.*state=\"prepared\"} [1-9].*"));

@@ -141,6 +141,7 @@ final class SecuredCluster implements AutoCloseable {
                 "--assent.raft.ssl-bundle=own",
                 "--assent.delivery.ssl-bundle=own",
                 "--assent.security.participant-secret-file=" + secrets.file(PARTICIPANTS),
+                "--assent.security.participant-secret-hosts=*",
                 "--assent.security.participant-hosts.bank-b="
                         + urls.get("bank-b").getAuthority()));
         List<String> names = List.copyOf(CLIENTS.keySet());

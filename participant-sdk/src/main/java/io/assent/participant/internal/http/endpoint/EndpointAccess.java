@@ -82,8 +82,7 @@ public record EndpointAccess(
 
     /**
      * Checks the secret if the request has one, and otherwise the signature. A valid signature therefore does not
-     * make up for a wrong secret. By default, a coordinator omits the secret if it also grants access to the
-     * coordinator, and a client with limited roles could obtain it by naming an endpoint of its own.
+     * make up for a wrong secret. A coordinator sends a secret only to the hosts that are declared for it.
      */
     private boolean hasSecretOrSignature(HttpServletRequest request, RotatingSecret expected) {
         BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
@@ -102,6 +101,7 @@ public record EndpointAccess(
         }
         return secret == null
                 ? "Requests from web pages are not accepted. Send no Origin header."
-                : "Send the value of assent.security.secret as Authorization: Bearer.";
+                : "Send a valid " + Headers.ENDPOINT_SIGNATURE
+                        + " header, or the value of assent.security.secret as Authorization: Bearer.";
     }
 }

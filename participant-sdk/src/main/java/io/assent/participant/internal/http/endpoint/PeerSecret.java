@@ -6,33 +6,21 @@ import io.assent.transport.RotatingSecret;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
-import org.springframework.http.HttpHeaders;
 
 /**
  * The secret with which the members of a THREE_PHASE transaction authenticate their inquiries to each other.
  *
  * <p>The initiator names the members' endpoints, so it could obtain whatever is sent to them. A request therefore
  * contains a token that is derived from the secret and valid only at the addressed endpoint.
- *
- * @param sharedWithAll whether every service has this secret anyway. The secret itself is then sent and accepted as
- *     well, which a participant without the SDK may require.
  */
-public record PeerSecret(RotatingSecret secret, boolean sharedWithAll) {
+public record PeerSecret(RotatingSecret secret) {
 
     public Map<String, String> headersFor(String endpoint) {
-        BearerToken primary = secret.primary();
-        String signature = sign(primary, endpoint).text();
-        return sharedWithAll
-                ? Map.of(Headers.PEER_SIGNATURE, signature, HttpHeaders.AUTHORIZATION, primary.authorization())
-                : Map.of(Headers.PEER_SIGNATURE, signature);
+        return Map.of(Headers.PEER_SIGNATURE, sign(secret.primary(), endpoint).text());
     }
 
     /** Returns whether the request comes from a peer and was addressed to one of the endpoint URLs. */
     public boolean authenticates(HttpServletRequest request, List<String> endpoints) {
-        BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
-        if (sharedWithAll && offered != null && secret.accepts(offered)) {
-            return true;
-        }
         String signature = request.getHeader(Headers.PEER_SIGNATURE);
         return signature != null
                 && secret.values().stream()

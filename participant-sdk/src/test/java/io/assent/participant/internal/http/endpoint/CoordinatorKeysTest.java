@@ -147,7 +147,7 @@ class CoordinatorKeysTest {
     @Test
     void peerCredentialsForOneEndpointAreRejectedAtAnother() {
         RotatingSecret secret = RotatingSecret.fixed("secret", SECRET);
-        PeerSecret peer = new PeerSecret(secret, false);
+        PeerSecret peer = new PeerSecret(secret);
         EndpointAccess access = new EndpointAccess(secret, keys, true, peer, true);
 
         assertThat(identify(access, peer.headersFor(OWN))).isEqualTo(EndpointAccess.Sender.PEER);

@@ -84,6 +84,7 @@ final class Bank implements AutoCloseable {
                 Map.entry("spring.jpa.open-in-view", "true"),
                 Map.entry("logging.level.org.apache.catalina.core.ContainerBase", "off"), // Failures that tests script.
                 Map.entry("assent.participant.id", ID),
+                Map.entry("assent.security.open", "true"), // The fake coordinator does not sign its messages.
                 Map.entry("assent.participant.drain", "100ms"),
                 Map.entry("assent.participant.database-timeout", "60s"),
                 Map.entry("assent.initiator.connect-timeout", "30s"),

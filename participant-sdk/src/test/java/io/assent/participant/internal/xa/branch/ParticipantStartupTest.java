@@ -53,14 +53,6 @@ class ParticipantStartupTest {
     }
 
     @Test
-    void startupFailsWithoutASecretIfOtherHostsCanReachTheParticipant() {
-        assertRejected(
-                "could commit or roll back its branches",
-                "server.address=0.0.0.0",
-                "assent.participant.url=http://10.0.0.1:8091");
-    }
-
-    @Test
     void startupFailsIfTheParticipantUrlLacksTheContextPath() {
         assertRejected(
                 "lacks the context path /shop",

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -41,6 +42,8 @@ class BranchEndpointTest {
     private static final String EMPTY_BATCH = "{\"messages\":[]}";
     private static final int REQUESTS = 64;
 
+    private static final String ENDPOINT = "http://bank-a/assent/v1/branches";
+
     private static MockHttpServletResponse post(
             ParticipantMessages messages, @Nullable String secret, String body, @Nullable String authorization) {
         BranchEndpoint endpoint = new BranchEndpoint(messages, access(secret, false, false));
@@ -50,21 +53,23 @@ class BranchEndpointTest {
     private static EndpointAccess access(@Nullable String secret, boolean signatureRequired, boolean peers) {
         CoordinatorKeys keys = new CoordinatorKeys(
                 "bank-a",
-                List::of,
+                () -> List.of(ENDPOINT),
                 mock(CoordinatorClient.class),
                 InstantSource.system(),
                 CoordinatorKeys.FETCH_INTERVAL);
         RotatingSecret shared = secret == null ? null : RotatingSecret.fixed("secret", secret);
         return new EndpointAccess(
-                shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared, true), peers);
+                shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared), peers);
     }
 
     private static MockHttpServletResponse post(BranchEndpoint endpoint, String body, @Nullable String authorization) {
+        return postWith(endpoint, body, authorization == null ? Map.of() : Map.of("Authorization", authorization));
+    }
+
+    private static MockHttpServletResponse postWith(BranchEndpoint endpoint, String body, Map<String, String> headers) {
         MockHttpServletRequest request = new MockHttpServletRequest("POST", "/assent/v1/branches");
         request.setContent(body.getBytes(StandardCharsets.UTF_8));
-        if (authorization != null) {
-            request.addHeader("Authorization", authorization);
-        }
+        headers.forEach(request::addHeader);
         MockHttpServletResponse response = new MockHttpServletResponse();
         try {
             endpoint.init(new MockServletConfig());
@@ -102,7 +107,7 @@ class BranchEndpointTest {
                 .isEqualTo(200);
     }
 
-    /** All participants know the secret, so it authorizes only the inquiries of peers. */
+    /** All participants know the secret, so it authorizes nothing by itself. */
     @Test
     void rejectsAnUnsignedCommitWithTheSecretIfSignaturesAreRequired() throws Exception {
         String secret = "s".repeat(32);
@@ -111,7 +116,7 @@ class BranchEndpointTest {
         BranchEndpoint forPeers = new BranchEndpoint(batch -> unexpected(), access(secret, true, true));
 
         assertProblem(post(closed, commit, "Bearer " + secret), ProblemType.UNAUTHENTICATED);
-        assertProblem(post(forPeers, commit, "Bearer " + secret), ProblemType.FORBIDDEN);
+        assertProblem(post(forPeers, commit, "Bearer " + secret), ProblemType.UNAUTHENTICATED);
         assertProblem(post(forPeers, commit, null), ProblemType.UNAUTHENTICATED);
     }
 
@@ -140,13 +145,13 @@ class BranchEndpointTest {
                 .formatted(type, TestIds.born(1, 1, Protocol.THREE_PHASE));
     }
 
-    /** Posts with the secret, but without the signature that is required of coordinators. */
+    /** Posts with a peer's signature, but without the one that is required of coordinators. */
     private static MockHttpServletResponse postAsPeer(String body) {
         String secret = "s".repeat(32);
-        return post(
-                new BranchEndpoint(batch -> new ReplyBatch(List.of()), access(secret, true, true)),
-                body,
-                "Bearer " + secret);
+        Map<String, String> headers = new PeerSecret(RotatingSecret.fixed("secret", secret)).headersFor(ENDPOINT);
+        assertThat(headers.toString()).doesNotContain(secret);
+        return postWith(
+                new BranchEndpoint(batch -> new ReplyBatch(List.of()), access(secret, true, true)), body, headers);
     }
 
     @Test
