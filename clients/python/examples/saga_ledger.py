@@ -20,6 +20,8 @@ assent = Assent(
     os.environ["ASSENT_COORDINATORS"],
     participant=os.environ["ASSENT_PARTICIPANT"],
     url=f"http://127.0.0.1:{PORT}",
+    propagation_hosts=os.environ.get("ASSENT_PROPAGATION_HOSTS"),
+    secret=os.environ.get("ASSENT_SECURITY_SECRET"),
     database=Psycopg(ConnectionPool(os.environ["DATABASE_URL"], open=True)),
 )
 app = FastAPI()

@@ -11,6 +11,8 @@ import { z } from "zod";
 const { env } = process;
 const assent = new Assent({
     coordinators: env.ASSENT_COORDINATORS,
+    propagationHosts: env.ASSENT_PROPAGATION_HOSTS,
+    secret: env.ASSENT_SECURITY_SECRET,
     participant: { id: env.ASSENT_PARTICIPANT, url: `http://127.0.0.1:${env.PORT}` },
     database: postgres(new pg.Pool({ connectionString: env.DATABASE_URL }).on("error", console.error)),
 });

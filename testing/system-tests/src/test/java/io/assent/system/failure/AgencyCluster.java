@@ -53,7 +53,7 @@ final class AgencyCluster implements AutoCloseable {
         agencyDatabase = newDatabase(engine);
         for (ClientLibrary library : ClientLibrary.values()) {
             String database = newDatabase(DatabaseServer.postgres());
-            suppliers.add(servers.start(ClientLedgers.create(library, database, nodes, directory)));
+            suppliers.add(servers.start(Ledgers.ofClient(library, database, nodes, directory)));
         }
         program.addAll(TestJars.bank().options());
         program.addAll(List.of("-Dstops=" + directory, "-cp", classPath(), ResumingAgency.class.getName()));

@@ -72,9 +72,9 @@ class PolyglotSagasIT {
                 List.of("n1", "n2", "n3"),
                 TestJars.coordinator().program(),
                 List.of("--assent.lra.url=http://127.0.0.1:${server.port}/lra-coordinator")));
-        services.add(startSpring());
+        services.add(servers.start(Ledgers.ofSpring(newDatabase(), nodes, directory)));
         for (ClientLibrary library : ClientLibrary.values()) {
-            services.add(servers.start(ClientLedgers.create(library, newDatabase(), nodes, directory)));
+            services.add(servers.start(Ledgers.ofClient(library, newDatabase(), nodes, directory)));
         }
         services.forEach(PolyglotSagasIT::awaitHealthy);
     }
@@ -212,23 +212,5 @@ class PolyglotSagasIT {
         databases.add(new JdbcTemplate(new DriverManagerDataSource(url, DatabaseServer.USER, DatabaseServer.PASSWORD)));
         databases.getLast().execute("create table entry (transfer text, leg int, kind text)");
         return url;
-    }
-
-    /** The service takes the bank's libraries, but not its configuration. */
-    private Server startSpring() {
-        ExtractedJar bank = TestJars.bank();
-        List<String> program = new ArrayList<>(bank.options());
-        program.addAll(List.of(
-                "-cp",
-                bank.jar() + File.pathSeparator + Path.of("target", "test-classes"),
-                SagaLedger.class.getName()));
-        List<String> arguments = List.of(
-                "--spring.config.name=ledger",
-                "--spring.datasource.url=" + newDatabase(),
-                "--spring.datasource.username=" + DatabaseServer.USER,
-                "--spring.datasource.password=" + DatabaseServer.PASSWORD,
-                "--assent.participant.id=spring",
-                Coordinators.argumentFor(nodes));
-        return servers.start("spring", Ports.freeUrl(), Timeouts.withLongServiceTimeouts(program), arguments);
     }
 }

@@ -1,5 +1,9 @@
 package io.assent.system.failure;
 
+import java.io.File;
+import io.assent.system.Timeouts;
+import io.assent.system.TestJars;
+import io.assent.launcher.ExtractedJar;
 import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Coordinators;
 import io.assent.launcher.Ports;
@@ -12,13 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Creates the servers of the clients' example {@code saga_ledger}. */
-final class ClientLedgers {
+/** Creates the servers of the clients' example {@code saga_ledger}, and of {@link SagaLedger}. */
+final class Ledgers {
 
-    private ClientLedgers() {}
+    private Ledgers() {}
 
     /** Installs the library, and returns its ledger on the PostgreSQL database with this JDBC URL. */
-    static Server create(ClientLibrary library, String jdbcUrl, List<Server> coordinators, Path directory) {
+    static Server ofClient(ClientLibrary library, String jdbcUrl, List<Server> coordinators, Path directory) {
         Path clients = Repository.path("clients");
         library.install(clients);
         String name = library.name().toLowerCase(Locale.ROOT);
@@ -36,5 +40,23 @@ final class ClientLedgers {
                 "ASSENT_PARTICIPANT=" + name));
         command.addAll(library.example(clients, "saga_ledger"));
         return new Server(name, url, command, directory);
+    }
+
+    /** Returns the Spring ledger, which takes the bank's libraries, but not its configuration. */
+    static Server ofSpring(String jdbcUrl, List<Server> coordinators, Path directory) {
+        ExtractedJar bank = TestJars.bank();
+        List<String> program = new ArrayList<>(bank.options());
+        program.addAll(List.of(
+                "-cp",
+                bank.jar() + File.pathSeparator + Path.of("target", "test-classes"),
+                SagaLedger.class.getName()));
+        List<String> arguments = List.of(
+                "--spring.config.name=ledger",
+                "--spring.datasource.url=" + jdbcUrl,
+                "--spring.datasource.username=" + DatabaseServer.USER,
+                "--spring.datasource.password=" + DatabaseServer.PASSWORD,
+                "--assent.participant.id=spring",
+                Coordinators.argumentFor(coordinators));
+        return Server.springBoot("spring", Timeouts.withLongServiceTimeouts(program), arguments, directory);
     }
 }
