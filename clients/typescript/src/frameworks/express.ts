@@ -12,7 +12,7 @@ import { markHeaders } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { isResponse, unpack } from "./web-response.js";
 
-export { endpoints } from "./node-http.js";
+export { endpoints, sagas } from "./node-http.js";
 
 /** The error of a handler that takes `db` for the response, or `tx` for the next function. */
 const CONTROLLER_ERROR = /(?:^next|\.(?:status|sendStatus|json|send|set|location|redirect|render)) is not a function$/;

@@ -139,3 +139,6 @@ export function endpoints(
             ({ status, headers, text }) => void reply.code(status).headers(headers).send(text),
         );
 }
+
+/** An alias of {@link endpoints}. */
+export const sagas = endpoints;

@@ -80,6 +80,9 @@ export function endpoints(...instances: Assent<unknown>[]): (c: Context, next: (
     };
 }
 
+/** An alias of {@link endpoints}. */
+export const sagas = endpoints;
+
 /** Without `node:http`, the middleware throws. A request that does not concern Assent must still work there. */
 function needsMiddleware(c: Context): boolean {
     const hasNodeResponse = Boolean((c.env as Partial<NodeExchange> | undefined)?.outgoing);

@@ -87,3 +87,6 @@ export function endpoints(
             (): unknown => Reflect.get(ctx.request, "body"),
         );
 }
+
+/** An alias of {@link endpoints}. */
+export const sagas = endpoints;

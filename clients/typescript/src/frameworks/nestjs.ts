@@ -20,7 +20,7 @@ import { type HeaderStore, markHeaders } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { buffer, isResponse } from "./web-response.js";
 
-export { endpoints } from "./node-http.js";
+export { endpoints, sagas } from "./node-http.js";
 
 /** A response of Express, or a reply of Fastify. */
 interface Reply extends HeaderStore {

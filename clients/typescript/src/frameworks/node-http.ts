@@ -23,3 +23,6 @@ export function endpoints(
         });
     };
 }
+
+/** An alias of {@link endpoints}. */
+export const sagas = endpoints;

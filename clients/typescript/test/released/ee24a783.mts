@@ -2,12 +2,12 @@
 // compatible with it, when it builds the tests. Nothing imports this file. Do not edit it to accept a change.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import * as client from "@assent/client";
-import { controller, endpoints as expressEndpoints } from "@assent/client/express";
-import { branch as fastifyBranch, endpoints as fastifyEndpoints } from "@assent/client/fastify";
-import { endpoints as honoEndpoints } from "@assent/client/hono";
-import { endpoints as koaEndpoints } from "@assent/client/koa";
+import { controller, sagas as expressSagas } from "@assent/client/express";
+import { branch as fastifyBranch, sagas as fastifySagas } from "@assent/client/fastify";
+import { sagas as honoSagas } from "@assent/client/hono";
+import { sagas as koaSagas } from "@assent/client/koa";
 import { mysql, type MySqlDb } from "@assent/client/mysql2";
-import { endpoints as nestEndpoints } from "@assent/client/nestjs";
+import { sagas as nestSagas } from "@assent/client/nestjs";
 import { postgres, type PostgresDb } from "@assent/client/pg";
 import type * as express from "express";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -118,19 +118,9 @@ export const functions: {
         assent: client.Assent<Db>,
         handler: (this: FastifyInstance, request: FastifyRequest, db: Db) => unknown,
     ) => (request: FastifyRequest, reply: FastifyReply) => Promise<void>;
-    expressEndpoints: Sagas<NodeMiddleware>;
-    nestEndpoints: Sagas<NodeMiddleware>;
-    fastifyEndpoints: Sagas<(request: FastifyRequest, reply: FastifyReply, done: () => void) => void>;
-    honoEndpoints: Sagas<(context: HonoContext, next: () => Promise<void>) => Promise<void>>;
-    koaEndpoints: Sagas<(context: KoaContext, next: () => Promise<unknown>) => Promise<unknown>>;
-} = {
-    postgres,
-    mysql,
-    controller,
-    fastifyBranch,
-    expressEndpoints,
-    nestEndpoints,
-    fastifyEndpoints,
-    honoEndpoints,
-    koaEndpoints,
-};
+    expressSagas: Sagas<NodeMiddleware>;
+    nestSagas: Sagas<NodeMiddleware>;
+    fastifySagas: Sagas<(request: FastifyRequest, reply: FastifyReply, done: () => void) => void>;
+    honoSagas: Sagas<(context: HonoContext, next: () => Promise<void>) => Promise<void>>;
+    koaSagas: Sagas<(context: KoaContext, next: () => Promise<unknown>) => Promise<unknown>>;
+} = { postgres, mysql, controller, fastifyBranch, expressSagas, nestSagas, fastifySagas, honoSagas, koaSagas };
