@@ -169,7 +169,7 @@ describe("A step with a schema", { timeout: 120_000 }, () => {
             const definition: Definition = {
                 argumentSchema: schema,
                 resultSchema: schema,
-                run: (argument) => (seen.push(argument), body),
+                run: (argument) => (seen.push(argument), { ...declared, card: "0002" }),
                 compensate: (argument, result) => seen.push(argument, result),
             };
             await compensate(definition, body);
@@ -190,15 +190,18 @@ describe("A step with a schema", { timeout: 120_000 }, () => {
         });
     });
 
-    it("cancels its saga if the caller of a repeated call reads a stripped field of the result", async () => {
+    it("returns the whole result from a repeated call", async () => {
         const { assent, step } = deploy({ resultSchema: order, key: () => 1, run: () => body });
-        const repeating = assent.saga(async () => {
-            assert.equal(await step({}), body);
-            const repeated = (await step({})) as Fields;
-            assert.deepEqual({ ...repeated }, declared);
-            assert.throws(() => repeated["card"]);
-        });
-        await assert.rejects(repeating, /lacks result\.card.*resultSchema/);
+        await assent.saga(async () => assert.deepEqual([await step({}), await step({})], [body, body]));
+    });
+
+    it("compensates a record that has the hash of its input", async () => {
+        const stored = `!{"input":"${"0".repeat(64)}"}\n{"lines":[{"amount":5}],"reference":"r1"}`;
+        const definition: Definition = {
+            argumentSchema: order.extend({ reference: z.string().default(randomUUID) }),
+            compensate: (argument) => assert.deepEqual(argument, { lines: [{ amount: 5 }], reference: "r1" }),
+        };
+        assert.deepEqual(await compensate(definition, body, [definition], stored), ["200"]);
     });
 
     it("compensates and recognizes a record of release 0.0.10, which has all fields", async () => {

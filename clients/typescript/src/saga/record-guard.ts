@@ -9,8 +9,6 @@ export interface RecordFacts {
     extended?: string | undefined;
     /** The paths of the fields that the step had, but that the record lacks. */
     lost?: string[];
-    /** The paths of the result's fields that its schema has removed. */
-    stripped?: string[];
     /** A salted hash of the argument before its schema added defaults, by which a repeated call is recognized. */
     input?: string | undefined;
 }

@@ -2,7 +2,6 @@ import { AssentError, BranchRejectedError, summaryOf, UsageError } from "../api/
 import type { Equivalent } from "../coordinator/lra.js";
 import { digest, newToken, type SagaWork } from "../scope/saga-work.js";
 import { isSame } from "./declared-fields.js";
-import { guardLost } from "./record-guard.js";
 import { PARTIAL, type StepRow, type StoredRow, UNFINISHED } from "./step-table.js";
 import type { StepTransaction } from "./step-transaction.js";
 import type { Step, StepValue } from "./step.js";
@@ -39,7 +38,7 @@ export async function runStep<Db>(transaction: StepTransaction<Db>, call: StepCa
     let result: unknown;
     try {
         const equivalents = await join();
-        result = stored ? storedResult(work, stored) : await runUnlessEquivalent(transaction, call, equivalents);
+        result = stored ? restore(stored.result) : await runUnlessEquivalent(transaction, call, equivalents);
     } catch (error) {
         // The rollback undoes the whole step, unless it has called another service.
         const sent = transaction.scope.calls.find(({ joined }) => joined);
@@ -64,10 +63,10 @@ async function runUnlessEquivalent<Db>(
     call: StepCall<Db>,
     equivalents: Equivalent[],
 ): Promise<unknown> {
-    const { work, row, step, argument } = call;
+    const { row, step, argument } = call;
     const equivalent = await findEquivalent(transaction, call, equivalents);
     if (equivalent) {
-        const result = storedResult(work, equivalent);
+        const result = restore(equivalent.result);
         // The work of an equivalent step stays in its own nested saga, so this one has nothing to compensate.
         await transaction.delete(row);
         return result;
@@ -96,13 +95,6 @@ async function findEquivalent<Db>(
         await transaction.delete(probe);
     }
     return undefined;
-}
-
-/** Returns the result for a repeated call. Reading a field that only the first call's result had fails the saga. */
-function storedResult(work: SagaWork, { name, result, facts }: StoredRow): unknown {
-    return guardLost(restore(result), "result", facts?.stripped ?? [], (field) =>
-        work.fail(`The step "${name}" was repeated, and its record lacks ${field}. Add that field to resultSchema.`),
-    );
 }
 
 /** Throws unless the call repeats the one that has stored the row. */

@@ -119,9 +119,8 @@ export class StepTable {
 
     /** Stores the result, and the facts if running the step has added to them. */
     async setResult(query: Query, row: StepRow, result: string): Promise<void> {
-        const { extended, lost = [], stripped = [] } = row.facts ?? {};
-        const added = extended || lost.length > 0 || stripped.length > 0;
-        const facts = added ? `, argument_json = ${this.literal(encodeArgument(row))}` : "";
+        const { extended, lost = [] } = row.facts ?? {};
+        const facts = extended || lost.length > 0 ? `, argument_json = ${this.literal(encodeArgument(row))}` : "";
         await query(`UPDATE ${this.name} SET result_json = ${this.literal(result)}${facts} ${this.where(row)}`);
     }
 

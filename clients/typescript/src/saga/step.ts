@@ -65,13 +65,15 @@ export class Step<Db> {
         throw new UsageError(`The key of the step "${this.name}" must be a number or a string that is not blank.`);
     }
 
-    /** Checks that a value can be stored and read back. With a schema, it returns and stores only the declared fields. */
+    /** Checks that a value can be stored and read back. With a schema, an argument keeps only the declared fields. */
     async accept(role: Role, value: unknown): Promise<StepValue> {
         try {
             const original = store(value, role);
             if (!this.definition[`${role}Schema`]) return { value, text: original, original };
             const parse = (input: unknown) => this.parse(role, input);
             const output = await parse(restore(original));
+            // A repeated call must return what the first one has returned.
+            if (role === "result") return { value: output, text: original, original };
             const text = await storedOutput(parse, output);
             if (text === undefined) return { value: output, text: await storedInput(parse, original), original };
             const hasDefaults = compare(output, restore(original), role).lost.size > 0;
@@ -85,7 +87,7 @@ export class Step<Db> {
 
     /** Checks the result of `run`, and compares both values with those that the compensation would receive. */
     async acceptResult(argument: StepValue, value: unknown): Promise<StoredResult> {
-        const { text, original } = await this.accept("result", value);
+        const { text } = await this.accept("result", value);
         const stored = await this.read("argument", argument.text);
         const { changed, lost: added } = compare(argument.value, stored, "argument");
         if (changed && !this.warned) {
@@ -100,10 +102,9 @@ export class Step<Db> {
         const extended = added.size > 0 && !changed ? tryToStore(argument.value) : undefined;
         const lost = [
             ...compare(argument.value, addFields(stored, restore(extended ?? "")), "argument").lost,
-            ...compare(value, restore(original), "result").lost,
+            ...compare(value, restore(text), "result").lost,
         ];
-        const stripped = [...compare(restore(original), restore(text), "result").lost].slice(0, MAX_LOST);
-        return { text, facts: { extended, lost: lost.slice(0, MAX_LOST), stripped } };
+        return { text, facts: { extended, lost: lost.slice(0, MAX_LOST) } };
     }
 
     /** Runs the compensation. If it cannot read the record, the scope fails, even if the application catches the error. */
