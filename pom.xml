@@ -553,8 +553,6 @@
                             <artifactId>maven-surefire-plugin</artifactId>
                             <configuration>
                                 <systemPropertyVariables>
-                                    <assent.sim.seeds>100000</assent.sim.seeds>
-                                    <assent.acceptor.seeds>100000</assent.acceptor.seeds>
                                     <assent.test.exhaustive>true</assent.test.exhaustive>
                                     <assent.test.require-databases>true</assent.test.require-databases>
                                 </systemPropertyVariables>

@@ -12,7 +12,7 @@
 
     <artifactId>assent-transport</artifactId>
     <name>Assent transport</name>
-    <description>Rotating secrets and renewable TLS, shared by the coordinator and the SDK. Not an API for applications.</description>
+    <description>Rotating secrets, renewable TLS and configuration checks, shared by the coordinator and the SDK. Not an API for applications.</description>
 
     <properties>
         <release.skip.repository>false</release.skip.repository>

@@ -50,7 +50,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Tests where the work of a Spring transaction goes, for each situation of the thread, each kind of manager and each
  * declaration. It observes real transactions on H2, and compares the result with {@code destinations.txt}, which
- * explains its notation. {@code -Dassent.destinations=write} rewrites that table.
+ * explains its notation. {@code -Dassent.test.destinations=write} rewrites that table.
  */
 @SystemTest
 class DestinationTableTest {
@@ -328,7 +328,7 @@ class DestinationTableTest {
 
         String recorded = Files.readString(TABLE);
         String legend = recorded.substring(0, recorded.indexOf(FIRST_SECTION));
-        if ("write".equals(System.getProperty("assent.destinations"))) {
+        if ("write".equals(System.getProperty("assent.test.destinations"))) {
             Files.writeString(TABLE, legend + observed);
         }
         assertThat(TABLE).hasContent(legend + observed);

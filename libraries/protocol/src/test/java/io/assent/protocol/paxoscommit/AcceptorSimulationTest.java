@@ -25,7 +25,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AcceptorSimulationTest {
 
     private static final int EVENTS = 300;
-    private static final long SEEDS = Long.getLong("assent.acceptor.seeds", 2_000);
+    private static final long SEEDS =
+            Long.getLong("assent.acceptor.seeds", Boolean.getBoolean("assent.test.exhaustive") ? 100_000 : 2_000);
     private static final long MIN_MUTANT_SEEDS = Long.getLong("assent.acceptor.mutants", 0);
     private static final long MAX_MUTANT_SEEDS = 20_000;
 

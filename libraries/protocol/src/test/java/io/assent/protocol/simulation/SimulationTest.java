@@ -41,7 +41,8 @@ class SimulationTest {
 
     private static final String ONE_SEED = "assent.sim.seed";
     private static final long FIRST = Long.getLong("assent.sim.first", 1);
-    private static final long SEEDS = Long.getLong("assent.sim.seeds", 300);
+    private static final long SEEDS =
+            Long.getLong("assent.sim.seeds", Boolean.getBoolean("assent.test.exhaustive") ? 100_000 : 300);
     private static final long SECONDS = Long.getLong("assent.sim.seconds", 0);
     private static final int BATCH_SIZE = 500;
     private static final int MANY = 10_000;
