@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 
 /** The directory with the coordinator's data and the logs. Only one command uses it at a time. */
 record DataDirectory(Path path, FileChannel lock) implements AutoCloseable {
@@ -15,9 +16,10 @@ record DataDirectory(Path path, FileChannel lock) implements AutoCloseable {
         Path path = directory.toAbsolutePath().normalize();
         try {
             if (Files.notExists(path)) {
-                Files.writeString(Files.createDirectories(path).resolve(".gitignore"), "*\n");
+                Files.writeString(createPrivate(path).resolve(".gitignore"), "*\n");
             }
-            Files.createDirectories(path.resolve("logs"));
+            createPrivate(path.resolve("logs"));
+            createPrivate(path.resolve("coordinator"));
             FileChannel lock =
                     FileChannel.open(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             if (lock.tryLock() == null) {
@@ -33,6 +35,14 @@ record DataDirectory(Path path, FileChannel lock) implements AutoCloseable {
                     ExitCode.FAILED,
                     "Unable to write to " + path + " (" + e + "). Choose another directory with --data.");
         }
+    }
+
+    /** Creates a directory that only its owner can enter, unless it exists. */
+    private static Path createPrivate(Path directory) throws IOException {
+        return directory.getFileSystem().supportedFileAttributeViews().contains("posix")
+                ? Files.createDirectories(
+                        directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")))
+                : Files.createDirectories(directory);
     }
 
     Path coordinator() {
