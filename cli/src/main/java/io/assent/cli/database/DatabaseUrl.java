@@ -58,7 +58,7 @@ public record DatabaseUrl(
         }
         Driver driver = driverFor(url.group("scheme"));
         boolean jdbc = url.group("jdbc") != null;
-        PostgresDefaults defaults = driver == Driver.POSTGRESQL ? variables : new PostgresDefaults();
+        PostgresDefaults defaults = driver == Driver.POSTGRESQL ? variables : new PostgresDefaults(Map.of());
         Map<String, String> query = parseQuery(url.group("query"), jdbc ? value -> value : DatabaseUrl::decode);
         UnaryOperator<String> decoder = jdbc ? value -> decode(value, driver::decode) : DatabaseUrl::decode;
         // A parameter overrides the part of the same name, as in libpq.
@@ -70,7 +70,12 @@ public record DatabaseUrl(
         }
         String database = first(parts.get("database"))
                 .orElseThrow(() -> new IllegalArgumentException("names no database. Use the form " + EXAMPLE + "."));
-        driver.translate(jdbc ? Map.of() : query);
+        if (jdbc) {
+            completeJdbcTls(driver, query, defaults.tls());
+        } else {
+            completeTls(query, defaults.tls());
+            driver.translate(query);
+        }
         return new DatabaseUrl(
                 driver,
                 jdbc,
@@ -79,15 +84,15 @@ public record DatabaseUrl(
                                 query.get("socketPath"),
                                 query.get("unix_socket"),
                                 parts.get("host"),
-                                defaults.host)
+                                defaults.get("host"))
                         .orElse("localhost")),
-                first(parts.get("port"), defaults.port)
+                first(parts.get("port"), defaults.get("port"))
                         .map(DatabaseUrl::parsePort)
                         .orElse(driver.defaultPort()),
                 database,
                 new Credentials(
-                        first(parts.get("user"), defaults.user).orElse(System.getProperty("user.name")),
-                        first(parts.get("password"), defaults.password).orElse(null)),
+                        first(parts.get("user"), defaults.get("user")).orElse(System.getProperty("user.name")),
+                        first(parts.get("password"), defaults.get("password")).orElse(null)),
                 query);
     }
 
@@ -106,13 +111,45 @@ public record DatabaseUrl(
         return host + ":" + port;
     }
 
-    public DatabaseUrl withDriver(Driver other) {
+    /**
+     * Returns this URL, which must not be a JDBC URL, for another driver.
+     *
+     * @throws IllegalArgumentException as {@link #parse} does
+     */
+    DatabaseUrl withDriver(Driver other) {
+        other.translate(parameters);
         return new DatabaseUrl(other, jdbc, host, port, database, credentials, parameters);
     }
 
     @Override
     public String toString() {
         return database + " at " + address();
+    }
+
+    /** Adds the TLS settings of the environment that the URL does not override. */
+    private static void completeTls(Map<String, String> query, Map<String, String> defaults) {
+        boolean hasMode = query.keySet().stream().anyMatch(TlsMode::isSelectedBy);
+        boolean namesCertificate = query.containsKey("sslrootcert") || query.containsKey("sslcert");
+        defaults.forEach((name, value) -> {
+            if (!hasMode || !TlsMode.isSelectedBy(name)) {
+                query.putIfAbsent(name, value);
+            }
+        });
+        // A certificate in the URL requests TLS, as it does in node-postgres.
+        if (namesCertificate && !hasMode && !"system".equals(query.get("sslrootcert"))) {
+            query.putIfAbsent("sslmode", "require");
+        }
+    }
+
+    /** Adds the same settings to a JDBC URL, whose own parameters stay as they are. */
+    private static void completeJdbcTls(Driver driver, Map<String, String> query, Map<String, String> defaults) {
+        driver.checkJdbcParameters(query);
+        if (!defaults.isEmpty()) {
+            Map<String, String> tls = new LinkedHashMap<>(query);
+            tls.keySet().retainAll(List.of("ssl", "sslmode", "sslrootcert", "sslcert", "sslkey"));
+            completeTls(tls, defaults);
+            parseQuery(String.join("&", driver.translate(tls)), value -> value).forEach(query::putIfAbsent);
+        }
     }
 
     private static Driver driverFor(String scheme) {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** A JDBC driver of the resolver. It translates the URL parameters of Node.js and Python libraries into its own. */
@@ -19,7 +20,6 @@ public enum Driver {
 
     private static final Set<String> SAME_AS_IN_LIBPQ =
             Set.of("options", "sslrootcert", "sslcert", "sslkey", "sslpassword", "sslnegotiation");
-    private static final Set<String> TLS_MODES = Set.of("ssl", "sslmode", "ssl-mode", "ssl_mode", "sslaccept");
     private static final String VERIFY_FULL = "sslmode=verify-full";
     private static final String JVM_AUTHORITIES = "sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory";
 
@@ -68,24 +68,43 @@ public enum Driver {
      */
     List<String> translate(Map<String, String> parameters) {
         List<String> translated = new ArrayList<>();
+        TlsMode.of(parameters).ifPresent(mode -> translated.add(tlsMode(mode, parameters)));
         parameters.forEach((original, value) -> {
             String name = original.toLowerCase(Locale.ROOT);
-            if (TLS_MODES.contains(name)) {
-                translated.add(tlsMode(name, value));
-            } else if (this == POSTGRESQL && SAME_AS_IN_LIBPQ.contains(name)) {
+            if (this == POSTGRESQL && SAME_AS_IN_LIBPQ.contains(name)) {
                 translated.add(name.replace("negotiation", "Negotiation") + "=" + encode(value));
             } else if (this == POSTGRESQL && name.equals("schema")) {
                 translated.add("currentSchema=" + encode('"' + value.replace("\"", "\"\"") + '"'));
             } else if (this == POSTGRESQL && name.equals("channel_binding")) {
                 translated.add("channelBinding=" + encode(value));
-            } else if (name.startsWith("ssl")) {
-                throw untranslatable(name);
+            } else if (TlsMode.isRelated(name) && !TlsMode.isSelectedBy(name)) {
+                throw TlsMode.unsupported(name);
             }
         });
         if (this == POSTGRESQL) {
             selectAuthorities(translated);
         }
         return translated;
+    }
+
+    /** Rejects the parameters of a JDBC URL that request TLS in another driver's spelling, which this one ignores. */
+    void checkJdbcParameters(Map<String, String> parameters) {
+        parameters.forEach((name, value) -> {
+            if (TlsMode.isSelectedBy(name)
+                    && !reads(name, value)
+                    && !TlsMode.of(Map.of(name, value)).equals(Optional.of(TlsMode.DISABLE))) {
+                throw new IllegalArgumentException("has a TLS setting that its JDBC driver ignores: " + name + ". Use "
+                        + tlsMode(TlsMode.VERIFY_FULL, Map.of()) + " or another value of that parameter.");
+            }
+        });
+    }
+
+    private boolean reads(String name, String value) {
+        return switch (this) {
+            case POSTGRESQL -> name.equals("sslmode") || (name.equals("ssl") && value.matches("(?i)true|"));
+            case MYSQL -> name.matches("sslMode|useSSL|requireSSL");
+            case MARIADB -> name.matches("(?i:sslMode)|useS(SL|sl)");
+        };
     }
 
     /**
@@ -116,15 +135,21 @@ public enum Driver {
         return parameters.stream().anyMatch(parameter -> parameter.startsWith(name + "="));
     }
 
-    private String tlsMode(String name, String value) {
-        return switch (value.toLowerCase(Locale.ROOT).replace('_', '-')) {
-            case "disable", "disabled", "false", "0" -> mode("disable", "DISABLED", "disable");
-            case "allow", "prefer", "preferred" -> mode("prefer", "PREFERRED", "disable");
-            case "require", "required", "no-verify", "accept-invalid-certs" -> mode("require", "REQUIRED", "trust");
-            case "verify-ca" -> mode("verify-ca", "VERIFY_CA", "verify-ca");
-            case "verify-full", "verify-identity", "strict", "true", "1" ->
-                mode("verify-full", "VERIFY_IDENTITY", "verify-full");
-            default -> throw untranslatable(name);
+    private String tlsMode(TlsMode mode, Map<String, String> parameters) {
+        return switch (mode) {
+            case DISABLE -> mode("disable", "DISABLED", "disable");
+            case PREFER -> {
+                if (this == MARIADB) {
+                    throw new IllegalArgumentException("prefers TLS, but MariaDB's driver cannot fall back to a plain"
+                            + " connection. Use sslmode=require or sslmode=disable.");
+                }
+                yield this == POSTGRESQL ? "sslmode=prefer" : "sslMode=PREFERRED";
+            }
+            case NO_VERIFY -> mode("require", "REQUIRED", "trust");
+            case REQUIRE ->
+                tlsMode(parameters.containsKey("sslrootcert") ? TlsMode.VERIFY_CA : TlsMode.NO_VERIFY, parameters);
+            case VERIFY_CA -> mode("verify-ca", "VERIFY_CA", "verify-ca");
+            case VERIFY_FULL -> mode("verify-full", "VERIFY_IDENTITY", "verify-full");
         };
     }
 
@@ -134,11 +159,5 @@ public enum Driver {
             case MYSQL -> "sslMode=" + mySql;
             case MARIADB -> "sslMode=" + mariaDb;
         };
-    }
-
-    private static IllegalArgumentException untranslatable(String name) {
-        return new IllegalArgumentException("has a TLS setting that the resolver's driver lacks: " + name
-                + ". Use sslmode=require or sslmode=verify-full, or give a jdbc: URL with the"
-                + " driver's own parameters.");
     }
 }

@@ -27,6 +27,9 @@ public final class ServerProbe {
             socket.setSoTimeout(TIMEOUT_MILLIS);
             Driver driver = readGreeting(socket.getInputStream()).contains("MariaDB") ? Driver.MARIADB : Driver.MYSQL;
             return url.withDriver(driver);
+        } catch (IllegalArgumentException e) {
+            throw new CommandException(
+                    ExitCode.USAGE, "The database URL of \"%s\" %s".formatted(participant, e.getMessage()));
         } catch (IOException e) {
             throw new CommandException(
                     ExitCode.FAILED,

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options with which a command connects to a participant's database. */
@@ -30,16 +29,13 @@ public final class DatabaseOptions {
                     + " Default: the driver in assent-resolver.jar.")
     List<Path> drivers = new ArrayList<>();
 
-    @Mixin
-    final PostgresDefaults defaults = new PostgresDefaults();
-
     /** Parses the value of {@code --database}, which is null if it is missing. */
     public DatabaseUrl parse(@Nullable String url) {
         if (url == null) {
             throw new CommandException(ExitCode.USAGE, "Name the database in --database or ASSENT_DATABASE_URL.");
         }
         try {
-            return DatabaseUrl.parse(url, defaults);
+            return DatabaseUrl.parse(url, new PostgresDefaults(System.getenv()));
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.USAGE, "The database URL " + e.getMessage());
         }

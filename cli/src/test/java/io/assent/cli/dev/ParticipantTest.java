@@ -9,7 +9,9 @@ import io.assent.cli.output.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the translation of the arguments of {@code assent dev} into the settings of a resolver. */
 class ParticipantTest {
 
-    private final PostgresDefaults variables = new PostgresDefaults();
+    private final Map<String, String> environment = new HashMap<>();
+    private final PostgresDefaults variables = new PostgresDefaults(environment);
 
     private Participant parse(String argument) {
         return Participant.parseAll(List.of(argument), variables).getFirst();
@@ -81,12 +84,57 @@ class ParticipantTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mysql://db/w?tls=true                               | sslMode=VERIFY_IDENTITY
+            mysql://db/w?tls=skip-verify                        | sslMode=REQUIRED
+            mysql://db/w?useSSL=true&requireSSL=false           | sslMode=VERIFY_IDENTITY
+            mysql://db/w?useSSL=false                           | sslMode=DISABLED
+            mariadb://db/w?useSsl=true                          | sslMode=verify-full
+            mysql://db/w?ssl=true&sslaccept=accept_invalid_certs | sslMode=REQUIRED
+            postgres://db/w?ssl=require&sslmode=disable         | sslmode=require
+            postgres://db/w?sslmode=require&sslrootcert=ca      | sslmode=verify-ca&sslrootcert=ca
+            postgres://db/w?sslmode=no-verify&sslrootcert=ca    | sslmode=require&sslrootcert=ca
+            postgres://db/w?sslrootcert=ca                      | sslmode=verify-ca&sslrootcert=ca
+            jdbc:postgresql://db/w?ssl=true&useSSL=false        | ssl=true&useSSL=false
+            jdbc:mysql://db/w?useSSL=true&requireSSL=true       | useSSL=true&requireSSL=true
+            """)
+    void keepsTheStrongestRequestForTlsInAnySpelling(String argument, String query) {
+        assertThat(parse(argument).url().jdbcUrl()).endsWith("/w?" + query);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            PGSSLMODE=require                         | postgres://db/w                       | ?sslmode=require
+            PGREQUIRESSL=1                            | postgres://db/w                       | ?sslmode=require
+            PGSSLMODE=                                | postgres://db/w                       | ''
+            PGSSLMODE=require PGSSLCRL=a              | mysql://db/w                          | ''
+            PGSSLMODE=require                         | postgres://db/w?ssl=false             | ?sslmode=disable
+            PGSSLMODE=require PGSSLROOTCERT=/ca       | postgres://db/w                       | ?sslmode=verify-ca&sslrootcert=%2Fca
+            PGSSLCERT=c PGSSLKEY=k                    | postgres://db/w?sslmode=require       | ?sslmode=require&sslcert=c&sslkey=k
+            PGCHANNELBINDING=require                  | postgres://db/w                       | ?channelBinding=require
+            PGSSLMODE=require                         | jdbc:postgresql://db/w                | ?sslmode=require
+            PGSSLMODE=verify-full PGSSLROOTCERT=other | jdbc:postgresql://db/w?sslrootcert=ca | ?sslrootcert=ca&sslmode=verify-full
+            """)
+    void takesTheTlsSettingsThatAPostgresUrlLacksFromTheVariables(String assignments, String argument, String query) {
+        for (String assignment : assignments.split(" ", -1)) {
+            String[] parts = assignment.split("=", 2);
+            environment.put(parts[0], parts[1]);
+        }
+
+        assertThat(parse(argument).url().jdbcUrl()).endsWith("/w" + query);
+    }
+
+    @Test
+    void rejectsATlsVariableThatTheDriverCannotHonour() {
+        environment.put("PGSSLCRL", "/revoked.crl");
+
+        assertThatThrownBy(() -> parse("postgres://db/w")).hasMessageContainingAll("PGSSLCRL", "Unset the variable");
+    }
+
     @Test
     void completesOnlyAPostgresUrlFromTheVariables() {
-        variables.host = "elsewhere";
-        variables.port = "6432";
-        variables.user = "ann";
-        variables.password = "secret";
+        environment.putAll(Map.of("PGHOST", "elsewhere", "PGPORT", "6432", "PGUSER", "ann", "PGPASSWORD", "secret"));
 
         assertThat(parse("postgres:///w").url().address()).isEqualTo("elsewhere:6432");
         assertThat(parse("postgres:///w").url().credentials()).isEqualTo(new Credentials("ann", "secret"));
@@ -122,6 +170,14 @@ class ParticipantTest {
             postgres://db/w?sslmode=secret           | TLS setting
             postgres://db/w?sslrootcert=system&ssl=0 | verify-full
             postgres://db/w?sslrootcert=system&sslkey=secret | client certificate
+            mysql://db/w?tls=secret                  | TLS setting
+            mysql://db/w?tlsVersions=secret          | TLS setting
+            mysql://db/w?verifyServerCertificate=1   | TLS setting
+            mariadb://db/w?sslmode=prefer            | sslmode=require or sslmode=disable
+            jdbc:postgresql://db/w?sslMode=require   | driver ignores: sslMode. Use sslmode=
+            jdbc:postgresql://db/w?ssl=require       | driver ignores: ssl
+            jdbc:mysql://db/w?ssl-mode=REQUIRED      | driver ignores: ssl-mode. Use sslMode=
+            jdbc:mariadb://db/w?tls=true             | driver ignores: tls
             mongodb://u:secret@db/w                  | supported database
             password=secret host=db                  | is malformed
             a b=postgres://u:secret@db/w             | needs a participant ID
