@@ -43,6 +43,28 @@ class ConnectionTest {
         assertThat(node.requests).containsOnly(Responses.CLUSTER);
     }
 
+    @Test
+    void readsASecretFileWithAByteOrderMarkAndWindowsLineEndings() throws IOException {
+        node.respond(Responses.CLUSTER, 200, Responses.cluster(node.url(), "LEADER"));
+        Path secret = Files.writeString(directory.resolve("secret"), "\uFEFFnew \r\nold\r\n");
+
+        node.run("status --secret-file", secret).expect(ExitCode.OK);
+
+        assertThat(node.authorizations).containsOnly("Bearer new");
+    }
+
+    @Test
+    void sendsNoSecretOverHttpToAReportedHostThatIsNotConfigured() throws IOException {
+        node.respond(
+                Responses.CLUSTER, 200, Responses.cluster(other.url().replace("127.0.0.1", "localhost"), "LEADER"));
+        Path secret = Files.writeString(directory.resolve("secret"), "secret");
+
+        Run run = node.run("backup create --secret-file", secret, directory.resolve("backup"));
+
+        assertThat(run.expect(ExitCode.UNAVAILABLE).err()).contains("was not contacted", "--endpoints");
+        assertThat(other.requests).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"-", "/dev/stdin"})
     void readsTheSecretFromStandardInputWithoutOpeningAFile(String name) {

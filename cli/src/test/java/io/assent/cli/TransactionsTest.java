@@ -168,8 +168,9 @@ class TransactionsTest {
                     .containsPattern("Initiator +shop");
 
             leader.respond("GET /v1/transactions/" + ID, 503, Map.of());
-            assertThat(node.run("transactions show", ID).expect(ExitCode.OK).out())
-                    .containsPattern("Outcome +COMMITTED");
+            Run withoutDetails = node.run("transactions show", ID).expect(ExitCode.OK);
+            assertThat(withoutDetails.out()).containsPattern("Outcome +COMMITTED");
+            assertThat(withoutDetails.err()).contains("Only the leader has the details");
         }
     }
 

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Sends requests to the first configured coordinator that can serve them. Every request is safe to retry. */
@@ -129,7 +130,7 @@ public final class ApiClient implements AutoCloseable {
     }
 
     /** Sends a request to the leader of a group. Returns empty if there is none, or if the request fails. */
-    public Optional<Response> trySendToLeader(int group, Request request) {
+    public Optional<Response> trySendToLeader(int group, Request request, Consumer<CommandException> onFailure) {
         try {
             ClusterView cluster = cluster();
             return cluster.groups().stream()
@@ -137,8 +138,9 @@ public final class ApiClient implements AutoCloseable {
                     .flatMap(each ->
                             cluster.nodes().stream().filter(node -> node.id().equals(each.leader())))
                     .findFirst()
-                    .map(leader -> sendTo(endpoints.admit(leader.url()), request));
+                    .map(leader -> sendTo(endpoints.admit(leader.url(), transport.sendsSecret()), request));
         } catch (CommandException e) {
+            onFailure.accept(e);
             return Optional.empty();
         }
     }
@@ -162,7 +164,9 @@ public final class ApiClient implements AutoCloseable {
      */
     public HttpHeaders download(String url, Request request, TransferLimits limits, OutputStream sink)
             throws IOException {
-        return transport.exchange(endpoints.admit(url), request, limits, sink).headers();
+        return transport
+                .exchange(endpoints.admit(url, transport.sendsSecret()), request, limits, sink)
+                .headers();
     }
 
     @Override

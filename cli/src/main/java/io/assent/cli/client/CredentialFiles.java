@@ -38,6 +38,7 @@ public record CredentialFiles(
         @Nullable Path key) {
 
     private static final int MAX_BYTES = 1024 * 1024;
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final Pattern SECRETS = Pattern.compile("([\\w.~+/=-]{1,16384})([\\s,]+[\\w.~+/=-]+)?");
 
     /** The device is not opened by name, because a container's pipe may belong to another user. */
@@ -144,7 +145,7 @@ public record CredentialFiles(
             if (content.length > MAX_BYTES) {
                 throw invalid(file, "exceeds 1 MiB. Check the path.");
             }
-            return new String(content, StandardCharsets.ISO_8859_1);
+            return new String(content, StandardCharsets.UTF_8).replace(BYTE_ORDER_MARK, "");
         } catch (IOException e) {
             throw invalid(file, "cannot be read: " + Text.cause(e) + ". Check the path and its permissions.");
         }

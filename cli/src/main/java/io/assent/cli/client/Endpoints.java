@@ -36,14 +36,30 @@ public record Endpoints(List<String> urls) {
         return isHttps(urls.getFirst());
     }
 
-    /** Validates a URL that the cluster has reported. It must use HTTPS if the configured ones do. */
-    String admit(String reported) {
-        return baseUrl(reported)
-                .filter(url -> isHttps(url) || !secure())
-                .orElseThrow(() -> new CommandException(
-                        ExitCode.UNAVAILABLE,
-                        reported + " was not contacted, because it is not an " + (secure() ? "https" : "http")
-                                + " URL. Add the node's address to --endpoints."));
+    /**
+     * Validates a URL that the cluster has reported. It must use HTTPS if the configured ones do. Without HTTPS, a secret
+     * goes only to a configured host, because the reported name may lead to a stranger from this machine.
+     */
+    String admit(String reported, boolean sendsSecret) {
+        String url = baseUrl(reported)
+                .filter(each -> isHttps(each) || !secure())
+                .orElseThrow(() -> notContacted(reported, "it is not an " + (secure() ? "https" : "http") + " URL"));
+        if (sendsSecret
+                && !isHttps(url)
+                && urls.stream().noneMatch(each -> host(each).equalsIgnoreCase(host(url)))) {
+            throw notContacted(url, "without https the secret is sent only to the configured hosts");
+        }
+        return url;
+    }
+
+    private static CommandException notContacted(String url, String reason) {
+        return new CommandException(
+                ExitCode.UNAVAILABLE,
+                url + " was not contacted, because " + reason + ". Add the node's address to --endpoints.");
+    }
+
+    private static String host(String url) {
+        return URI.create(url).getHost();
     }
 
     private static Optional<String> baseUrl(String text) {

@@ -40,6 +40,10 @@ final class Transport implements AutoCloseable {
         http = (credentials.configuresTls() ? builder.sslContext(credentials.readTls()) : builder).build();
     }
 
+    boolean sendsSecret() {
+        return secret.isPresent();
+    }
+
     /**
      * Sends a request, and writes the body of a successful response to the sink.
      *

@@ -42,7 +42,11 @@ public final class ShowCommand implements Callable<Integer> {
         if (!local && transaction.outcome() != null && transaction.createdAt() == null) {
             // A follower knows the outcome of a finished transaction, but only the leader keeps its details.
             transaction = options.client()
-                    .trySendToLeader(transaction.group(), Request.get(path))
+                    .trySendToLeader(
+                            transaction.group(),
+                            Request.get(path),
+                            failure -> options.printer()
+                                    .warn(List.of("Only the leader has the details. " + failure.getMessage())))
                     .map(response -> response.as(TransactionView.class))
                     .orElse(transaction);
         }
