@@ -1,4 +1,4 @@
-# Required: image, allowedHosts, raft.certificate or raft.open, and one of clients, existingSecret and secret.
+# Required: image, allowedHosts, one of clients, existingSecret and secret, and either raft.open or both certificates.
 # docs/operating/kubernetes.md has complete examples.
 
 # The image built from the repository's Dockerfile.
@@ -56,7 +56,9 @@ allowedHosts: []     # ["*.shop.svc.cluster.local", 10.244.0.0/16]
 # Secret with tls.crt, tls.key and ca.crt. The certificate must cover *.<release>-nodes.<namespace>.svc.<clusterDomain>
 raft:
   certificate: ""
-  open: false        # true permits replication without TLS, protected only by networkPolicy
+  # Declares that the network is private. It permits the REST API without tls.certificate, and replication without
+  # raft.certificate, which only networkPolicy then protects. A certificate that is set is still used.
+  open: false
 
 # Restricts the Raft port to the coordinators. Requires a network plugin that enforces network policies.
 networkPolicy: true

@@ -4,9 +4,6 @@ creating an empty cluster if restore is unset too early.
 */}}
 {{- define "assent.checkRestore" -}}
 {{- if .Values.restore }}
-  {{- if not (kindIs "bool" .Values.restore) }}
-    {{- fail (printf "restore must be true or false, without quotes, but is %s." (toJson .Values.restore)) }}
-  {{- end }}
   {{- if ne (int .Values.initialNodes) (int .Values.nodes) }}
     {{- fail (printf "While restore is true, initialNodes must equal nodes. To restore, set initialNodes to %d. If the restore is complete, set restore to false." (int .Values.nodes)) }}
   {{- end }}

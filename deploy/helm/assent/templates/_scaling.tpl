@@ -18,11 +18,6 @@ StatefulSet, which is empty at the installation and whenever Helm renders withou
 {{- define "assent.checkScaling" -}}
 {{- $root := index . 0 }}
 {{- $installed := index . 1 }}
-{{- range $name, $value := dict "nodes" $root.Values.nodes "initialNodes" ($root.Values.initialNodes | default 1) }}
-  {{- if not (regexMatch "^[1-9][0-9]{0,2}$" (toString $value)) }}
-    {{- fail (printf "%s must be a number from 1 to 999, but is %v." $name $value) }}
-  {{- end }}
-{{- end }}
 {{- if $installed }}
   {{- $nodes := int $root.Values.nodes }}
   {{- $running := int $installed.spec.replicas }}

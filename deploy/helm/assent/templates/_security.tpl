@@ -31,6 +31,11 @@ Takes a list of the dictionary, the root context and the flattened settings.
   {{- include "assent.flatten" (list $properties "assent.security.two-person" $values.twoPerson) }}
 {{- end }}
 {{- include "assent.flatten" (list $properties "assent.security.jwt" $values.jwt) }}
+{{- range $name, $value := $settings }}
+  {{- if and (regexMatch "(?i)^assent\\.security\\.(clients\\W+\\d+\\W+|participant[-_]?)?secret$" $name) (not (hasPrefix "${" $value)) }}
+    {{- fail (printf "settings would put %s on the command line. Use existingSecret, clients, a file or extraEnv." $name) }}
+  {{- end }}
+{{- end }}
 {{- if eq (get $settings "server.ssl.client-auth" | lower) "need" }}
   {{- fail "The Kubernetes probes have no client certificate. Set server.ssl.client-auth to want instead of need." }}
 {{- end }}
@@ -42,9 +47,6 @@ Takes a list of the dictionary, the root context and the flattened settings.
 {{- $root := index . 1 }}
 {{- $entry := printf "clients[%d]" (index . 2) }}
 {{- $client := index . 3 }}
-{{- range $key, $_ := omit $client "name" "roles" "participants" "existingSecret" "key" "certificate" }}
-  {{- fail (printf "%s.%s is not supported. Use name, roles, participants, existingSecret, key and certificate." $entry $key) }}
-{{- end }}
 {{- if not (and (kindIs "string" $client.name) (regexMatch "^[A-Za-z0-9_@-][A-Za-z0-9._@-]{0,63}$" (toString $client.name))) }}
   {{- fail (printf "Set %s.name to a string of up to 64 letters, digits and ._@- that does not start with a dot." $entry) }}
 {{- end }}

@@ -88,7 +88,8 @@ Each property appears once, because Spring would join the values of a repeated a
 {{- if $root.Values.raft.certificate }}
   {{- $_ := set $properties "assent.raft.ssl-bundle" "nodes" }}
   {{- include "assent.pemBundle" (list $properties "nodes" "/certificate") }}
-{{- else }}
+{{- end }}
+{{- if $root.Values.raft.open }}
   {{- $_ := set $properties "assent.raft.open" "true" }}
 {{- end }}
 {{- if ($root.Values.tls).certificate }}

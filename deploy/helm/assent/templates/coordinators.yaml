@@ -1,17 +1,11 @@
 {{- if not (or .Values.raft.certificate .Values.raft.open) }}
 {{- fail "Set raft.certificate to the name of a Secret with the coordinators' certificate, or raft.open to true." }}
 {{- end }}
-{{- if not (has .Values.antiAffinity (list "required" "preferred")) }}
-{{- fail "antiAffinity must be required or preferred." }}
+{{- if not (or (.Values.tls).certificate .Values.raft.open) }}
+{{- fail "Without TLS, secrets cross the network in the clear. Set tls.certificate to the name of a Secret with the REST API's certificate, or set raft.open to true to declare that the network is private." }}
 {{- end }}
 {{- $zoneSpread := .Values.zoneSpread | default "preferred" }}
-{{- if not (has $zoneSpread (list "required" "preferred")) }}
-{{- fail "zoneSpread must be required or preferred." }}
-{{- end }}
 {{- $strategy := .Values.updateStrategy | default "OnDelete" }}
-{{- if not (has $strategy (list "OnDelete" "RollingUpdate")) }}
-{{- fail "updateStrategy must be OnDelete or RollingUpdate." }}
-{{- end }}
 {{- $user := ternary 10001 .Values.runAsUser (kindIs "invalid" .Values.runAsUser) | list "runAsUser" | include "assent.scalar" }}
 {{- if not (regexMatch "^(auto|[1-9][0-9]{0,9})$" $user) }}
 {{- fail (printf "runAsUser must be a positive number or auto, but is %q." $user) }}

@@ -34,7 +34,7 @@ class HelmChartTest {
             "image.repository=registry/assent",
             "secret=0123456789abcdef0123456789abcdef",
             "allowedHosts[0]=*.shop.svc",
-            "raft.certificate=nodes");
+            "raft.open=true");
 
     private static List<String> requiredValuesWith(String... more) {
         return Stream.concat(REQUIRED_VALUES.stream(), Stream.of(more)).toList();
@@ -123,12 +123,9 @@ class HelmChartTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"raft.certificate=nodes, 5", "raft.open=true, 4"})
+    @CsvSource({"raft.certificate=nodes, 5", "raft.certificate=, 4"})
     void everyMountHasItsVolume(String raft, int count) {
-        JsonNode statefulSet = RenderedChart.withSet(
-                        Stream.concat(REQUIRED_VALUES.stream().limit(3), Stream.of(raft))
-                                .toList())
-                .statefulSet();
+        JsonNode statefulSet = RenderedChart.withSet(requiredValuesWith(raft)).statefulSet();
         List<String> volumes = Stream.of("/spec/template/spec/volumes", "/spec/volumeClaimTemplates")
                 .flatMap(path -> statefulSet.at(path).valueStream())
                 .map(volume ->
@@ -149,15 +146,15 @@ class HelmChartTest {
         "secret=, Set existingSecret",
         "secret=short, at least 32 characters",
         "allowedHosts=null, Set allowedHosts",
-        "raft.certificate=, Set raft.certificate",
-        "updateStrategy=Recreate, updateStrategy must be",
-        "nodes=0, nodes must be a number from 1",
-        "initialNodes=many, initialNodes must be a number from 1",
+        "raft.open=false, Set raft.certificate",
+        "updateStrategy=Recreate, RollingUpdate",
+        "nodes=0, nodes",
+        "initialNodes=many, integer",
         "runAsUser=0, runAsUser must be a positive number or auto",
         "runAsUser=nobody, runAsUser must be a positive number or auto",
         "podLabels.app\\.kubernetes\\.io/name=other, Remove app.kubernetes.io/name from podLabels",
         "podAnnotations.prometheus.io/scrape=true, escape the dots",
-        "antiAffinity=never, antiAffinity must be"
+        "antiAffinity=never, preferred"
     })
     void renderingFailsIfAValueIsMissingOrInvalid(String value, String message) {
         String name = value.replaceFirst("=.*", "");

@@ -29,7 +29,7 @@ class HelmRestoreTest {
     private static final String VALUES = """
             image: {repository: registry/assent}
             allowedHosts: ["*.shop.svc"]
-            raft: {certificate: nodes-tls}
+            raft: {certificate: nodes-tls, open: true}
             existingSecret: shared
             """;
     private static final int SLEPT = 42;
@@ -72,7 +72,7 @@ class HelmRestoreTest {
     @CsvSource(delimiter = '|', textBlock = """
             restore=true                        | initialNodes must equal nodes
             restore=true initialNodes=3 nodes=5 | initialNodes must equal nodes
-            restore=/backups initialNodes=3     | restore must be true or false
+            restore=/backups initialNodes=3     | boolean
             """)
     void rejectsInvalidValuesForARestore(String values, String message) {
         assertThatThrownBy(() -> RenderedChart.withValuesFile(VALUES, values.split(" ")))

@@ -29,7 +29,7 @@ class HelmScalingTest {
     private static final String VALUES = """
             image: {repository: registry/assent}
             allowedHosts: ["*.shop.svc"]
-            raft: {certificate: nodes-tls}
+            raft: {certificate: nodes-tls, open: true}
             existingSecret: shared
             """;
     private static final String LOOKUP = "lookup \"apps/v1\" \"StatefulSet\" .Release.Namespace .Release.Name";
@@ -101,7 +101,7 @@ class HelmScalingTest {
     @Test
     void rejectsAnUnknownZoneSpread() {
         assertThatThrownBy(() -> RenderedChart.withValuesFile(VALUES, "zones=true", "zoneSpread=strict"))
-                .hasMessageContaining("zoneSpread must be required or preferred");
+                .hasMessageContaining("zoneSpread");
     }
 
     @ParameterizedTest
@@ -160,7 +160,10 @@ class HelmScalingTest {
         assertThat(template).content().contains(LOOKUP);
         Files.writeString(
                 template,
-                Files.readString(template).replace(LOOKUP, ".Values.installed").replace(".Release.IsUpgrade", "true"));
-        return RenderedChart.withValuesFile(directory, VALUES + "installed: " + installed, values.split(" "));
+                Files.readString(template)
+                        .replace(LOOKUP, ".Values.global.installed")
+                        .replace(".Release.IsUpgrade", "true"));
+        return RenderedChart.withValuesFile(
+                directory, VALUES + "global:\n  installed: " + installed, values.split(" "));
     }
 }

@@ -28,7 +28,7 @@ class HelmValuesTest {
     private static final String REQUIRED = """
             image: {repository: registry/assent}
             allowedHosts: ["*.shop.svc"]
-            raft: {certificate: nodes-tls}
+            raft: {certificate: nodes-tls, open: true}
             """;
     private static final String SHARED_SECRET = REQUIRED + "existingSecret: shared\n";
     private static final String ROLES_ONLY = REQUIRED + """
@@ -203,17 +203,47 @@ class HelmValuesTest {
             settings: {a.b: 1, a: {b: 2}}                                | a.b is set twice
             settings: {a.b=1: x}                                         | is not a valid property name
             settings: {server.ssl.client-auth: need}                     | want instead of need
+            settings: {assent.security.secret: s}                        | on the command line
+            settings: {assent.security.clients: [{name: c, secret: s}]}  | on the command line
             twoPerson: true                                              | cannot be combined with a shared secret
             clients: [{roles: [NODE], existingSecret: s}]                | Set clients[0].name
             clients: [{name: .., roles: [NODE], existingSecret: s}]      | Set clients[0].name
             clients: [{name: c, existingSecret: s}]                      | Set clients[0].roles
             clients: [{name: c, roles: [NODE]}]                          | Set clients[0].existingSecret
-            clients: [{name: c, roles: [NODE], secret: s}]               | clients[0].secret is not supported
+            clients: [{name: c, roles: [NODE], secret: s}]               | not allowed
             clients: [{name: c, roles: [VIEWER], certificate: CN=c}]     | Set tls.certificate
             """)
     void reportsInvalidValuesWithARemedy(String values, String message) {
         assertThatThrownBy(() -> RenderedChart.withValuesFile(SHARED_SECRET + values))
                 .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            tls: {enabled: true}      | enabled
+            twoperson: true           | twoperson
+            raft: {open: "false"}     | boolean
+            networkPolicy: "false"    | boolean
+            networkPolicy: null       | networkPolicy
+            storage: {class: fast}    | class
+            resources: {limit: {a: b}} | limit
+            """)
+    void schemaRejectsAnUnknownKeyOrAWrongType(String values, String message) {
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(SHARED_SECRET + values))
+                .hasMessageContainingAll("schema", message);
+    }
+
+    @Test
+    void plainHttpRequiresTheDeclarationOfAPrivateNetwork() {
+        String undeclared = SHARED_SECRET.replace(", open: true", "");
+
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(undeclared))
+                .hasMessageContainingAll("Set tls.certificate", "raft.open to true");
+        assertThat(RenderedChart.withValuesFile(undeclared + "tls: {certificate: rest-tls}")
+                        .arguments())
+                .noneMatch(argument -> argument.startsWith("--assent.raft.open"));
+        assertThat(RenderedChart.withValuesFile(SHARED_SECRET).arguments())
+                .contains("--assent.raft.open=true", "--assent.raft.ssl-bundle=nodes");
     }
 
     @Test

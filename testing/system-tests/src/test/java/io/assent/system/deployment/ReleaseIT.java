@@ -267,7 +267,7 @@ class ReleaseIT {
                 "image.repository=registry/assent",
                 "secret=0123456789abcdef0123456789abcdef",
                 "allowedHosts[0]=*.shop.svc",
-                "raft.certificate=nodes");
+                "raft.open=true");
         assertThat(rendered.statefulSet().toString()).contains("\"registry/assent:" + VERSION + "\"");
     }
 
