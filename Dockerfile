@@ -36,6 +36,7 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 8080 9080
 # A container's loopback interface is unreachable from outside. On this address, the process requires a secret.
+# A coordinator also requires TLS, or ASSENT_RAFT_OPEN=true on a private network.
 ENV SERVER_ADDRESS=0.0.0.0 \
     ASSENT_NODE_DATA_DIR=/data
 # There is no HEALTHCHECK, because the port and TLS are configurable. Compose and Helm probe /actuator/health/readiness.

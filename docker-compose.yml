@@ -48,7 +48,8 @@ x-nodes: &nodes
   ASSENT_CLUSTER_NODES_2_URL: http://coordinator-3:8080
   ASSENT_CLUSTER_NODES_2_RAFT: coordinator-3:9080
   ASSENT_DELIVERY_ALLOWED_HOSTS: bank-a,bank-b,wallet-resolver
-  # Replicates without TLS, because the Raft port is not published. Elsewhere, set assent.raft.ssl-bundle.
+  # Declares that the network is private: the REST port is published only on loopback, and the Raft port not at all.
+  # Elsewhere, use TLS for both.
   ASSENT_RAFT_OPEN: "true"
   # Sagas are off unless these come from the shell. See docs/operating/sagas.md.
   ASSENT_LRA_URL:
@@ -163,7 +164,7 @@ services:
     image: prom/prometheus:v3.13.4
     profiles: ["monitoring"]
     # Prometheus cannot read the secret from an environment variable, so it is written to a file.
-    entrypoint: ["/bin/sh", "-c", "printf %s \"$$SECRET\" > /prometheus/secret && exec prometheus --config.file=/etc/prometheus/prometheus.yaml --storage.tsdb.path=/prometheus"]
+    entrypoint: ["/bin/sh", "-c", "umask 077 && printf %s \"$$SECRET\" > /prometheus/secret && exec prometheus --config.file=/etc/prometheus/prometheus.yaml --storage.tsdb.path=/prometheus"]
     environment:
       SECRET: ${ASSENT_SECRET:-only-for-trying-things-out-0123456789}
     ports: ["127.0.0.1:9090:9090"]

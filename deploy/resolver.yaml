@@ -24,6 +24,7 @@ spec:
           image: registry.example.com/assent-resolver:0.1.0
           args:
             - --assent.participant.id=wallet
+            # The service's client must name exactly this URL, because coordinators sign their messages for it.
             - --assent.participant.url=http://wallet-resolver:8090
             - --assent.coordinators=http://assent:8080
             - --spring.datasource.url=jdbc:postgresql://wallet-database:5432/wallet

@@ -125,6 +125,11 @@ class ComposeFileTest {
     }
 
     @Test
+    void prometheusWritesTheSecretToAPrivateFile() throws IOException {
+        assertThat(compose().at("/services/prometheus/entrypoint/2").asString()).startsWith("umask 077 && ");
+    }
+
+    @Test
     @SystemTest
     void dockerComposeAcceptsTheFile() {
         new RequiredProgram("docker-compose", "docker-compose").check("-f", FILE.toString(), "config", "--quiet");
