@@ -116,7 +116,7 @@ record KnownProperties(List<Class<?>> types) {
                 return target;
             }
 
-            /** Ignores the failure, because a single empty value is rarely a valid configuration. */
+            // A single empty value is rarely a valid configuration.
             @Override
             public @Nullable Object onFailure(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) {
