@@ -58,7 +58,7 @@ public record DatabaseUrl(
         }
         Driver driver = driverFor(url.group("scheme"));
         boolean jdbc = url.group("jdbc") != null;
-        PostgresDefaults defaults = driver == Driver.POSTGRESQL ? variables : new PostgresDefaults(Map.of());
+        PostgresDefaults defaults = driver == Driver.POSTGRESQL ? variables : new PostgresDefaults();
         Map<String, String> query = parseQuery(url.group("query"), jdbc ? value -> value : DatabaseUrl::decode);
         UnaryOperator<String> decoder = jdbc ? value -> decode(value, driver::decode) : DatabaseUrl::decode;
         // A parameter overrides the part of the same name, as in libpq.
@@ -84,15 +84,15 @@ public record DatabaseUrl(
                                 query.get("socketPath"),
                                 query.get("unix_socket"),
                                 parts.get("host"),
-                                defaults.get("host"))
+                                defaults.host)
                         .orElse("localhost")),
-                first(parts.get("port"), defaults.get("port"))
+                first(parts.get("port"), defaults.port)
                         .map(DatabaseUrl::parsePort)
                         .orElse(driver.defaultPort()),
                 database,
                 new Credentials(
-                        first(parts.get("user"), defaults.get("user")).orElse(System.getProperty("user.name")),
-                        first(parts.get("password"), defaults.get("password")).orElse(null)),
+                        first(parts.get("user"), defaults.user).orElse(System.getProperty("user.name")),
+                        first(parts.get("password"), defaults.password).orElse(null)),
                 query);
     }
 

@@ -1,56 +1,91 @@
 package io.assent.cli.database;
 
 import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
-/** The environment variables with which PostgreSQL's clients complete a URL. */
+/** The variables with which PostgreSQL's clients complete a URL. The options exist only to bind them. */
 public final class PostgresDefaults {
 
-    private static final List<String> TLS_PARAMETERS =
-            List.of("sslmode", "sslrootcert", "sslcert", "sslkey", "sslnegotiation", "channel_binding");
-
-    /** The variables that restrict a connection in a way that the JDBC driver cannot. */
-    private static final List<String> UNSUPPORTED =
-            List.of("PGSSLCRL", "PGSSLCRLDIR", "PGSSLCERTMODE", "PGSSLMINPROTOCOLVERSION", "PGSSLMAXPROTOCOLVERSION");
-
-    private final Map<String, String> variables;
-
-    public PostgresDefaults(Map<String, String> variables) {
-        this.variables = variables;
-    }
-
-    /** Returns the default for a parameter of libpq, such as {@code host}. An empty variable counts as unset. */
+    @Option(names = "--pg-host", hidden = true, defaultValue = "${env:PGHOST}")
     @Nullable
-    String get(String parameter) {
-        String value = variables.get("PG" + parameter.replace("_", "").toUpperCase(Locale.ROOT));
-        return value == null || value.isEmpty() ? null : value;
-    }
+    public String host;
+
+    @Option(names = "--pg-port", hidden = true, defaultValue = "${env:PGPORT}")
+    @Nullable
+    public String port;
+
+    @Option(names = "--pg-user", hidden = true, defaultValue = "${env:PGUSER}")
+    @Nullable
+    public String user;
+
+    @Option(names = "--pg-password", hidden = true, defaultValue = "${env:PGPASSWORD}")
+    @Nullable
+    public String password;
+
+    @Option(names = "--pg-sslmode", hidden = true, defaultValue = "${env:PGSSLMODE}")
+    @Nullable
+    public String sslMode;
+
+    @Option(names = "--pg-requiressl", hidden = true, defaultValue = "${env:PGREQUIRESSL}")
+    @Nullable
+    public String requireSsl;
+
+    @Option(names = "--pg-sslrootcert", hidden = true, defaultValue = "${env:PGSSLROOTCERT}")
+    @Nullable
+    public String sslRootCert;
+
+    @Option(names = "--pg-sslcert", hidden = true, defaultValue = "${env:PGSSLCERT}")
+    @Nullable
+    public String sslCert;
+
+    @Option(names = "--pg-sslkey", hidden = true, defaultValue = "${env:PGSSLKEY}")
+    @Nullable
+    public String sslKey;
+
+    @Option(names = "--pg-sslnegotiation", hidden = true, defaultValue = "${env:PGSSLNEGOTIATION}")
+    @Nullable
+    public String sslNegotiation;
+
+    @Option(names = "--pg-channelbinding", hidden = true, defaultValue = "${env:PGCHANNELBINDING}")
+    @Nullable
+    public String channelBinding;
+
+    /** The joined values of the variables that restrict a connection in a way that the JDBC driver cannot. */
+    @Option(
+            names = "--pg-unsupported",
+            hidden = true,
+            defaultValue = "${env:PGSSLCRL:-}${env:PGSSLCRLDIR:-}${env:PGSSLCERTMODE:-}"
+                    + "${env:PGSSLMINPROTOCOLVERSION:-}${env:PGSSLMAXPROTOCOLVERSION:-}")
+    @Nullable
+    public String unsupported;
 
     /**
-     * Returns the TLS settings as parameters of a URL.
+     * Returns the TLS settings as parameters of a URL. An empty variable counts as unset.
      *
      * @throws IllegalArgumentException if the driver cannot honour a variable
      */
     Map<String, String> tls() {
-        for (String name : UNSUPPORTED) {
-            if (!variables.getOrDefault(name, "").isEmpty()) {
-                throw new IllegalArgumentException("cannot be used with " + name
-                        + ", because the JDBC driver lacks that TLS setting. Unset the variable.");
-            }
+        if (unsupported != null && !unsupported.isEmpty()) {
+            throw new IllegalArgumentException("cannot be used with PGSSLCRL, PGSSLCRLDIR, PGSSLCERTMODE,"
+                    + " PGSSLMINPROTOCOLVERSION or PGSSLMAXPROTOCOLVERSION, because the JDBC driver lacks those TLS"
+                    + " settings. Unset the variable.");
         }
         Map<String, String> parameters = new LinkedHashMap<>();
-        if ("1".equals(get("requiressl"))) {
-            parameters.put("sslmode", "require");
-        }
-        for (String name : TLS_PARAMETERS) {
-            String value = get(name);
-            if (value != null) {
+        BiConsumer<String, @Nullable String> add = (name, value) -> {
+            if (value != null && !value.isEmpty()) {
                 parameters.put(name, value);
             }
-        }
+        };
+        add.accept("sslmode", "1".equals(requireSsl) ? "require" : null);
+        add.accept("sslmode", sslMode);
+        add.accept("sslrootcert", sslRootCert);
+        add.accept("sslcert", sslCert);
+        add.accept("sslkey", sslKey);
+        add.accept("sslnegotiation", sslNegotiation);
+        add.accept("channel_binding", channelBinding);
         return parameters;
     }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -63,6 +64,9 @@ public final class DevCommand implements Callable<Integer> {
                     + " A database keeps the ID of its first start.")
     List<String> arguments = new ArrayList<>();
 
+    @Mixin
+    final PostgresDefaults defaults = new PostgresDefaults();
+
     private final GlobalOptions options;
 
     public DevCommand(GlobalOptions options) {
@@ -71,7 +75,7 @@ public final class DevCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, URISyntaxException {
-        List<Participant> given = Participant.parseAll(arguments, new PostgresDefaults(System.getenv()));
+        List<Participant> given = Participant.parseAll(arguments, defaults);
         ListenPorts ports = new ListenPorts();
         URI coordinator = ports.assign("--port", port, 0);
         List<Settings.Resolver> resolvers = new ArrayList<>();

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options with which a command connects to a participant's database. */
@@ -29,13 +30,16 @@ public final class DatabaseOptions {
                     + " Default: the driver in assent-resolver.jar.")
     List<Path> drivers = new ArrayList<>();
 
+    @Mixin
+    final PostgresDefaults defaults = new PostgresDefaults();
+
     /** Parses the value of {@code --database}, which is null if it is missing. */
     public DatabaseUrl parse(@Nullable String url) {
         if (url == null) {
             throw new CommandException(ExitCode.USAGE, "Name the database in --database or ASSENT_DATABASE_URL.");
         }
         try {
-            return DatabaseUrl.parse(url, new PostgresDefaults(System.getenv()));
+            return DatabaseUrl.parse(url, defaults);
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.USAGE, "The database URL " + e.getMessage());
         }

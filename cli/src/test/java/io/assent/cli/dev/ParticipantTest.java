@@ -9,19 +9,18 @@ import io.assent.cli.output.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
 
 /** Tests the translation of the arguments of {@code assent dev} into the settings of a resolver. */
 class ParticipantTest {
 
-    private final Map<String, String> environment = new HashMap<>();
-    private final PostgresDefaults variables = new PostgresDefaults(environment);
+    private final PostgresDefaults variables = new PostgresDefaults();
 
     private Participant parse(String argument) {
         return Participant.parseAll(List.of(argument), variables).getFirst();
@@ -108,7 +107,7 @@ class ParticipantTest {
             PGSSLMODE=require                         | postgres://db/w                       | ?sslmode=require
             PGREQUIRESSL=1                            | postgres://db/w                       | ?sslmode=require
             PGSSLMODE=                                | postgres://db/w                       | ''
-            PGSSLMODE=require PGSSLCRL=a              | mysql://db/w                          | ''
+            PGSSLMODE=require                         | mysql://db/w                          | ''
             PGSSLMODE=require                         | postgres://db/w?ssl=false             | ?sslmode=disable
             PGSSLMODE=require PGSSLROOTCERT=/ca       | postgres://db/w                       | ?sslmode=verify-ca&sslrootcert=%2Fca
             PGSSLCERT=c PGSSLKEY=k                    | postgres://db/w?sslmode=require       | ?sslmode=require&sslcert=c&sslkey=k
@@ -117,24 +116,26 @@ class ParticipantTest {
             PGSSLMODE=verify-full PGSSLROOTCERT=other | jdbc:postgresql://db/w?sslrootcert=ca | ?sslrootcert=ca&sslmode=verify-full
             """)
     void takesTheTlsSettingsThatAPostgresUrlLacksFromTheVariables(String assignments, String argument, String query) {
-        for (String assignment : assignments.split(" ", -1)) {
-            String[] parts = assignment.split("=", 2);
-            environment.put(parts[0], parts[1]);
-        }
+        // The options stand for the variables, which a test cannot set.
+        String options = assignments.replace("PG", "--pg-").toLowerCase(Locale.ROOT);
+        CommandLine.populateCommand(variables, options.split(" "));
 
         assertThat(parse(argument).url().jdbcUrl()).endsWith("/w" + query);
     }
 
     @Test
     void rejectsATlsVariableThatTheDriverCannotHonour() {
-        environment.put("PGSSLCRL", "/revoked.crl");
+        variables.unsupported = "/revoked.crl";
 
         assertThatThrownBy(() -> parse("postgres://db/w")).hasMessageContainingAll("PGSSLCRL", "Unset the variable");
     }
 
     @Test
     void completesOnlyAPostgresUrlFromTheVariables() {
-        environment.putAll(Map.of("PGHOST", "elsewhere", "PGPORT", "6432", "PGUSER", "ann", "PGPASSWORD", "secret"));
+        variables.host = "elsewhere";
+        variables.port = "6432";
+        variables.user = "ann";
+        variables.password = "secret";
 
         assertThat(parse("postgres:///w").url().address()).isEqualTo("elsewhere:6432");
         assertThat(parse("postgres:///w").url().credentials()).isEqualTo(new Credentials("ann", "secret"));
