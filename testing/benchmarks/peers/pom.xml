@@ -11,10 +11,11 @@
     <name>Assent benchmarks: peers</name>
 
     <properties>
-        <maven.compiler.release>17</maven.compiler.release>
+        <maven.compiler.release>25</maven.compiler.release>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+        <!-- The last release at which the REST-AT modules resolve. -->
         <narayana.version>7.3.3.Final</narayana.version>
-        <resteasy.version>6.2.5.Final</resteasy.version>
+        <resteasy.version>7.0.6.Final</resteasy.version>
     </properties>
 
     <dependencies>
@@ -31,13 +32,13 @@
         <dependency>
             <groupId>org.jboss.logging</groupId>
             <artifactId>jboss-logging</artifactId>
-            <version>3.6.1.Final</version>
+            <version>3.6.3.Final</version>
         </dependency>
         <!-- The journal is Narayana's fastest store that syncs its writes to disk. -->
         <dependency>
             <groupId>org.apache.activemq</groupId>
             <artifactId>artemis-journal</artifactId>
-            <version>2.41.0</version>
+            <version>2.58.0</version>
         </dependency>
 
         <!-- REST-AT and the server that hosts it. -->
@@ -79,17 +80,17 @@
         <dependency>
             <groupId>jakarta.enterprise</groupId>
             <artifactId>jakarta.enterprise.cdi-api</artifactId>
-            <version>4.0.1</version>
+            <version>4.1.0</version>
         </dependency>
         <dependency>
             <groupId>org.eclipse.parsson</groupId>
             <artifactId>parsson</artifactId>
-            <version>1.1.5</version>
+            <version>1.1.9</version>
         </dependency>
         <dependency>
             <groupId>org.eclipse</groupId>
             <artifactId>yasson</artifactId>
-            <version>3.0.3</version>
+            <version>3.0.5</version>
         </dependency>
     </dependencies>
 
@@ -100,7 +101,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-compiler-plugin</artifactId>
-                <version>3.15.0</version>
+                <version>3.16.0</version>
                 <configuration>
                     <excludes>
                         <exclude>**/Seata*.java</exclude>

@@ -14,6 +14,7 @@
     <description>Runs sagas through Camel's own LRA client, which the TCK does not exercise.</description>
 
     <properties>
+        <!-- The last release at which camel-lra resolves. -->
         <camel.version>4.17.0</camel.version>
     </properties>
 
@@ -45,19 +46,19 @@
         <dependency>
             <groupId>org.awaitility</groupId>
             <artifactId>awaitility</artifactId>
-            <version>4.3.0</version>
+            <version>4.4.1</version>
             <scope>test</scope>
         </dependency>
         <dependency>
             <groupId>org.junit.jupiter</groupId>
             <artifactId>junit-jupiter</artifactId>
-            <version>5.14.4</version>
+            <version>6.1.3</version>
             <scope>test</scope>
         </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-simple</artifactId>
-            <version>2.0.17</version>
+            <version>2.0.20</version>
             <scope>test</scope>
         </dependency>
     </dependencies>

@@ -20,6 +20,7 @@
 
     <dependencyManagement>
         <dependencies>
+            <!-- The last release at which the LRA extension resolves. -->
             <dependency>
                 <groupId>io.quarkus</groupId>
                 <artifactId>quarkus-bom</artifactId>
@@ -42,7 +43,7 @@
         <dependency>
             <groupId>org.eclipse.microprofile.lra</groupId>
             <artifactId>microprofile-lra-tck</artifactId>
-            <version>2.0</version>
+            <version>2.0.2</version>
         </dependency>
         <dependency>
             <groupId>io.quarkus</groupId>
