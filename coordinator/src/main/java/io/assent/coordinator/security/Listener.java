@@ -29,7 +29,9 @@ record Listener(String prefix, @Nullable InetAddress address, boolean usesTls) {
         return new Listener(
                 prefix,
                 binder.bind(prefix + ".address", InetAddress.class).orElse(null),
-                binder.bind(prefix + ".ssl", Ssl.class).map(ssl -> ssl.isEnabled()).orElseGet(() -> usesTlsByDefault));
+                binder.bind(prefix + ".ssl", Ssl.class)
+                        .map(ssl -> ssl.isEnabled())
+                        .orElseGet(() -> usesTlsByDefault));
     }
 
     boolean isLoopback() {

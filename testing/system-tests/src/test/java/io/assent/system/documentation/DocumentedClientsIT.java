@@ -61,8 +61,9 @@ class DocumentedClientsIT {
         new RequiredProgram("python3", "python3").assumeInstalled();
         new RequiredProgram("curl", "curl").assumeInstalled();
         servers = new ServerGroup(coordinatorDirectory);
-        coordinator =
-                servers.startCoordinator(TestJars.coordinator().program(), "--assent.security.open=true").url().toString();
+        coordinator = servers.startCoordinator(TestJars.coordinator().program(), "--assent.security.open=true")
+                .url()
+                .toString();
         servers.awaitReady();
     }
 
@@ -307,7 +308,8 @@ class DocumentedClientsIT {
         String message = """
                 {"messages":[{"transaction":"%s","branch":"stock","type":"%s","protocol":"TWO_PHASE","term":%d,
                 "calls":%d,"participants":[{"participant":"%s"}]}]}""".formatted(id, type, term, calls, member);
-        return PlainHttp.post(stock + "/assent", message, "Authorization", "Bearer " + SECRET).body();
+        return PlainHttp.post(stock + "/assent", message, "Authorization", "Bearer " + SECRET)
+                .body();
     }
 
     private int freeStock() {

@@ -1,15 +1,15 @@
 package io.assent.system.failure;
 
-import java.io.File;
-import io.assent.system.Timeouts;
-import io.assent.system.TestJars;
-import io.assent.launcher.ExtractedJar;
 import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Coordinators;
+import io.assent.launcher.ExtractedJar;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Repository;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.File;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

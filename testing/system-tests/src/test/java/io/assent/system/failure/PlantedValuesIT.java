@@ -13,6 +13,8 @@ import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +59,8 @@ class PlantedValuesIT {
     void startServers() throws IOException {
         stub = HttpServers.onFreePort();
         stub.createContext("/", exchange -> {
-            receivedByStub.add(exchange.getRequestURI() + " " + exchange.getRequestHeaders().entrySet());
+            receivedByStub.add(exchange.getRequestURI() + " "
+                    + exchange.getRequestHeaders().entrySet());
             exchange.sendResponseHeaders(200, -1);
             exchange.close();
         });
@@ -100,11 +103,12 @@ class PlantedValuesIT {
     }
 
     @Test
-    void secretTokensAndCustomerDataStayWhereTheyBelong() throws IOException {
+    void secretTokensAndCustomerDataStayWhereTheyBelong() throws Exception {
         List<String> left = new ArrayList<>();
         for (Server service : services) {
             String thirdParty = "\"http://localhost:" + stub.getAddress().getPort() + "\"";
-            assertThat(transfer(service, "mail", thirdParty, false).statusCode()).isEqualTo(200);
+            assertThat(transfer(service, "mail", thirdParty, false).statusCode())
+                    .isEqualTo(200);
             left.add(transfer(service, "rejected", "", false).headers().toString());
             left.add(transfer(service, "stuck", "", true).headers().toString());
         }
@@ -126,14 +130,24 @@ class PlantedValuesIT {
 
         assertThat(left).allSatisfy(text -> assertThat(text).doesNotContain(SECRET, CARD));
         assertThat(services.getFirst().log()).content().contains(CARD);
-        assertThat(services).allSatisfy(service -> assertThat(service.log()).content().doesNotContain(SECRET));
+        assertThat(services)
+                .allSatisfy(service -> assertThat(service.log()).content().doesNotContain(SECRET));
     }
 
+    /** Uses a connection of its own, because Uvicorn closes one after an unhandled exception. */
     private static HttpResponse<String> transfer(Server service, String name, String next, boolean fail)
-            throws IOException {
+            throws IOException, InterruptedException {
         String body = "{\"transfer\":\"%s-%s\",\"leg\":0,\"next\":[%s],\"fail\":%s}"
                 .formatted(name, service.name(), next, fail);
-        return PlainHttp.post(service.url() + "/transfers", body);
+        HttpRequest request = HttpRequest.newBuilder(service.url().resolve("/transfers"))
+                .header("Content-Type", "application/json")
+                .timeout(Timeouts.CONDITION)
+                .POST(HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        try (HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            return client.send(request, HttpResponse.BodyHandlers.ofString());
+        }
     }
 
     /** Cancels a saga that has a step at the stub's address, and waits for the callback. */

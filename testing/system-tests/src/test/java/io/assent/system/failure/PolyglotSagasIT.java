@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.ClientLibrary;
-import io.assent.launcher.Coordinators;
-import io.assent.launcher.ExtractedJar;
 import io.assent.launcher.Polling;
-import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
@@ -15,7 +12,6 @@ import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
