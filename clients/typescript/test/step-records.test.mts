@@ -180,6 +180,15 @@ describe("A step with a schema", { timeout: 120_000 }, () => {
         });
     }
 
+    it("keeps the whole argument if the schema's output reads it later", async () => {
+        const argumentSchema = z.custom<Fields>().transform((input) => ({ lines: () => input["lines"] }));
+        const definition: Definition = {
+            argumentSchema,
+            compensate: (argument) => assert.deepEqual((argument["lines"] as () => unknown)(), body.lines),
+        };
+        assert.deepEqual(await compensate(definition, body), ["200"]);
+    });
+
     it("recognizes a repeated call despite a random default, but not another argument", async () => {
         const argumentSchema = order.extend({ reference: z.string().default(randomUUID) });
         const { assent, step } = deploy({ argumentSchema, key: () => 1, run: ({ reference }) => reference });

@@ -26,6 +26,7 @@ export async function storedInput(parse: Parse, text: string): Promise<string> {
     const input = restore(text);
     try {
         const output = await parse(observed(input, reads));
+        if (!isEvaluated(output)) return text;
         // Storing the output also reads the parts that the schema has passed through.
         const storable = tryToStore(output) !== undefined;
         const reduced = tryToStore(withoutUnread(input, reads)) ?? text;
@@ -34,6 +35,14 @@ export async function storedInput(parse: Parse, text: string): Promise<string> {
     } catch {
         return text;
     }
+}
+
+/** Returns whether a value is only data. A function, a getter or a class could keep the input, and read it later. */
+function isEvaluated(value: unknown): boolean {
+    if (value instanceof Set || value instanceof Map) return [...value].every(isEvaluated);
+    if (!isPlain(value)) return typeof value !== "function" && (Object(value) !== value || value instanceof Date);
+    const fields = Object.values(Object.getOwnPropertyDescriptors(value));
+    return fields.every((field) => "value" in field && isEvaluated(field.value));
 }
 
 /** Returns whether two stored forms have the same value, in any order of fields. */
