@@ -20,6 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mockito.MockedStatic;
+import org.mockito.Mockito;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -160,6 +162,19 @@ class CallerAuthenticatorTest {
         Files.writeString(file, NEW);
         nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
         assertThat(callerName(callers, NEW)).isEqualTo("a");
+    }
+
+    @Test
+    void firstUseAfterAnIdleTimeWaitsForAFileThatIsBeingReplaced(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("secret"), OLD);
+        CallerAuthenticator callers = callers(client("a", null, file));
+        nanos.addAndGet(RotatingSecret.GRACE_PERIOD.multipliedBy(2).toNanos());
+
+        try (MockedStatic<Files> files = Mockito.mockStatic(Files.class, Mockito.CALLS_REAL_METHODS)) {
+            files.when(() -> Files.readString(file)).thenReturn("", NEW + " " + OLD);
+
+            assertThat(callerName(callers, OLD)).isEqualTo("a");
+        }
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
@@ -27,6 +28,8 @@ public final class RotatingSecret {
     /** How long the last valid contents of a file remain in effect, which bridges its replacement. */
     public static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
+    private static final int MAX_ATTEMPTS = 20;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
     private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final int MAX_VALUES = 2;
     private static final Pattern SEPARATOR = Pattern.compile("[\\s,]+");
@@ -143,13 +146,29 @@ public final class RotatingSecret {
         return nanos.getAsLong() - lastRead >= RELOAD_INTERVAL.toNanos();
     }
 
+    private boolean isGraceOver() {
+        return nanos.getAsLong() - lastValidRead > GRACE_PERIOD.toNanos();
+    }
+
+    /** After an idle time, the old values prove nothing, so this waits briefly for a file that is being replaced. */
+    private List<BearerToken> readPatiently(Path source) {
+        for (int attempt = 1; attempt < MAX_ATTEMPTS; attempt++) {
+            try {
+                return read(source, property);
+            } catch (SecurityPropertyException _) {
+                LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+            }
+        }
+        return read(source, property);
+    }
+
     private void reload(Path source) {
         try {
-            values = read(source, property);
+            values = !withdrawn && isGraceOver() ? readPatiently(source) : read(source, property);
             lastValidRead = nanos.getAsLong();
             withdrawn = false;
         } catch (SecurityPropertyException e) {
-            if (!withdrawn && nanos.getAsLong() - lastValidRead > GRACE_PERIOD.toNanos()) {
+            if (!withdrawn && isGraceOver()) {
                 withdrawn = true;
                 // A value that nobody knows, because the absence of a secret means that none is required.
                 values = List.of(BearerToken.of(UUID.randomUUID().toString()));
