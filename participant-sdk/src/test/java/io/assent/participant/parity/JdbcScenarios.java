@@ -211,7 +211,7 @@ final class JdbcScenarios {
                                 shop -> shop.required(() -> steps(
                                         () -> shop.add(1), () -> execute(shop, "INSERT INTO late VALUES (1), (1)"))))
                         .on("postgres")
-                        .differsEverywhere(Difference.LATE_CONSTRAINT, "late_code_key", "a=10"),
+                        .differsEverywhere(Difference.LATE_CONSTRAINT, "duplicate key", "a=10"),
                 inside(
                                 "a temporary table",
                                 shop -> shop.required(() -> steps(

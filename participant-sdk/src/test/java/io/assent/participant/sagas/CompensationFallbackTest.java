@@ -114,7 +114,7 @@ class CompensationFallbackTest extends HotelFixture {
         Lra saga = startSaga();
         in(saga, service.getBean(Payments.class)::chargeAccount);
 
-        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("rollback-only");
+        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("UnexpectedRollbackException");
         assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
 
         assertThat(guests(hotel)).containsExactly("voucher");

@@ -197,6 +197,7 @@ class JpaStepTest {
                 .properties(
                         Hotel.exclusions(".HibernateJpaAutoConfiguration"),
                         "server.address=127.0.0.1",
+                        "assent.security.secret=" + FakeLraCoordinator.SECRET,
                         "server.port=0",
                         "spring.datasource.url=" + Hotel.newH2Database(),
                         "assent.coordinators=" + coordinator.url(),

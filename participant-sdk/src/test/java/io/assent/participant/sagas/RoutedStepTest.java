@@ -95,6 +95,7 @@ class RoutedStepTest {
                         .properties(
                                 Hotel.exclusions(),
                                 "server.address=127.0.0.1",
+                                "assent.security.secret=" + FakeLraCoordinator.SECRET,
                                 "server.port=0",
                                 "assent.coordinators=" + coordinator.url(),
                                 "assent.initiator.request-timeout=2m",

@@ -107,6 +107,7 @@ class StepsBehindAFirewallTest {
                         "test.libraries=" + druid,
                         "server.port=0",
                         "server.address=127.0.0.1",
+                        "assent.security.secret=" + FakeLraCoordinator.SECRET,
                         "spring.datasource.url=" + DatabaseServer.mariaDb().newDatabase(),
                         "spring.datasource.username=" + DatabaseServer.USER,
                         "spring.datasource.password=" + DatabaseServer.PASSWORD,

@@ -137,6 +137,7 @@ class StepsWithDataSourceLibrariesTest {
                         "test.libraries=" + String.join(",", libraries),
                         "server.port=0",
                         "server.address=127.0.0.1",
+                        "assent.security.secret=" + FakeLraCoordinator.SECRET,
                         "assent.coordinators=" + coordinator.url(),
                         "assent.participant.id=orders",
                         "assent.participant.database-timeout=60s",

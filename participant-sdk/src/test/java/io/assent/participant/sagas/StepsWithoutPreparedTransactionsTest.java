@@ -137,6 +137,7 @@ class StepsWithoutPreparedTransactionsTest {
                         Hotel.exclusions(),
                         "server.port=0",
                         "server.address=127.0.0.1",
+                        "assent.security.secret=" + FakeLraCoordinator.SECRET,
                         "assent.coordinators=" + coordinator,
                         "assent.participant.id=hotel",
                         "assent.initiator.connect-timeout=30s",

@@ -2,6 +2,7 @@ package io.assent.participant.internal.context;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -19,6 +20,10 @@ public final class FailureText {
 
     /** Ends the search in a circular chain of causes. */
     private static final int MAX_CAUSES = 50;
+
+    /** The SQL states to which a caller may react, in PostgreSQL's words. */
+    private static final Map<String, String> MEANINGS =
+            Map.of("23505", ": duplicate key", "40001", ": could not serialize access", "40P01", ": deadlock detected");
 
     private static final AtomicInteger APPLICATIONS = new AtomicInteger();
     private static final AtomicInteger WITH_PUBLIC_MESSAGES = new AtomicInteger();
@@ -85,7 +90,7 @@ public final class FailureText {
         return chain.stream()
                 .flatMap(cause -> Stream.ofNullable(cause instanceof SQLException sql ? sql.getSQLState() : null))
                 .findFirst()
-                .map(state -> " (SQL state " + state + ")")
+                .map(state -> " (SQL state " + state + MEANINGS.getOrDefault(state, "") + ")")
                 .orElse("");
     }
 }

@@ -31,6 +31,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
 
     private static final String NO_SUCH_TRANSACTION = "42704";
     private static final String IN_FAILED_TRANSACTION = "25P02";
+    private static final String FEATURE_NOT_SUPPORTED = "0A000";
 
     /** Plain SQL cannot raise an error, so a failed check casts this text to a number. */
     private static final String NOT_INTACT = "the transaction of the branch has been ended";
@@ -101,6 +102,12 @@ final class PostgresXaResource implements XAResource, CheckingResource {
         if (IN_FAILED_TRANSACTION.equals(cause.getSQLState())) {
             String message = BuiltInDialect.DAMAGED + ": " + cause.getMessage();
             return failure(XAException.XA_RBROLLBACK, new SQLException(message, cause));
+        }
+        if (FEATURE_NOT_SUPPORTED.equals(cause.getSQLState())) {
+            String message =
+                    "PostgreSQL cannot prepare a transaction that has used temporary objects, LISTEN, NOTIFY or"
+                            + " a cursor WITH HOLD";
+            return failure(new SQLException(message, FEATURE_NOT_SUPPORTED, cause));
         }
         return failure(cause);
     }
