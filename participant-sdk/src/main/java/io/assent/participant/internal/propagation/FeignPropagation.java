@@ -10,6 +10,8 @@ import feign.RequestTemplate;
 import feign.Response;
 import io.assent.participant.internal.propagation.OutgoingCall.ErrorHandling;
 import io.assent.participant.internal.propagation.OutgoingCall.ResponseHandling;
+import io.assent.participant.internal.propagation.redirect.FeignRedirects;
+import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
 import io.assent.participant.internal.saga.SagaTask;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -50,7 +52,10 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
 
     @Override
     public Client enrich(Client client) {
-        Client withoutBalancer = LOAD_BALANCER_PRESENT ? LoadBalancers.delegateOf(client) : client;
+        Client delegate = LOAD_BALANCER_PRESENT ? LoadBalancers.delegateOf(client) : client;
+        RedirectPolicy redirects = new RedirectPolicy(propagator::mayReceiveContext);
+        Client balanced = new FeignRedirects(client, delegate, FeignPropagation::uriOf, redirects);
+        Client withoutBalancer = new FeignRedirects(delegate, delegate, FeignPropagation::uriOf, redirects);
         return (request, options) -> {
             try (OutgoingCall call = propagator.start(
                     Caller.current(),
@@ -58,7 +63,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
                     uriOf(request),
                     headersOf(request.headers()),
                     templateOf(request))) {
-                return send(call, client, withoutBalancer, request, options);
+                return send(call, balanced, withoutBalancer, request, options);
             }
         };
     }

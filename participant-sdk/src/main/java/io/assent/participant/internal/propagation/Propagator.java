@@ -44,6 +44,9 @@ import org.springframework.util.StringUtils;
  */
 public final class Propagator {
 
+    /** A host that only the entry {@code *} matches. */
+    private static final URI NO_HOST = URI.create("http://no-host.invalid");
+
     private final String coordinators;
     private final BooleanSupplier acceptsVotes;
     private final @Nullable Predicate<URI> listed;
@@ -145,6 +148,11 @@ public final class Propagator {
         return new TransactionCall(this, origin, method, uri, fixedHeaders, template);
     }
 
+    /** Returns whether the host of a URL may receive a transaction or saga. */
+    public boolean mayReceiveContext(URI uri) {
+        return takesPart(uri) && !isUnknown(uri);
+    }
+
     private boolean isUnknown(URI uri) {
         return listed == null && !HostList.LOOPBACK.contains(uri);
     }
@@ -199,10 +207,10 @@ public final class Propagator {
 
     /**
      * Returns whether {@code assent.propagation.hosts} names the host. Unlike {@link #takesPart}, this method returns
-     * false if there is no list of hosts.
+     * false if there is no list of hosts, or if it has {@code *}.
      */
     boolean isListed(URI uri) {
-        return listed != null && listed.test(uri);
+        return listed != null && listed.test(uri) && !listed.test(NO_HOST);
     }
 
     String coordinators() {

@@ -19,8 +19,9 @@ import tools.jackson.databind.JsonNode;
  *
  * @param type the problem's type, or null if it is not one of Assent's
  * @param instanceUrl the URI of the same call at another instance, or null if the problem names no usable one
+ * @param transaction the ID that the problem names, or the empty string
  */
-record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
+record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl, String transaction) {
 
     /** The maximum number of bytes to read from the body. */
     static final int MAX_BODY_BYTES = 64 * 1024;
@@ -45,7 +46,8 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
         JsonNode problem = parse(body);
         return new ReceivedProblem(
                 ProblemType.ofUrn(problem.path("type").asString("")).orElse(null),
-                urlAtOtherInstance(problem, requested));
+                urlAtOtherInstance(problem, requested),
+                problem.path("transaction").asString(""));
     }
 
     private static JsonNode parse(byte[] body) {

@@ -160,13 +160,13 @@ final class Resend {
     /** Returns the URL that the problem names, or null if it names none or the call must not go there. */
     private @Nullable URI allowedInstance(ReceivedProblem problem, String path, HttpHeaders sent) {
         URI named = problem.instanceUrl();
-        if (named == null || mayReceive(named, sent)) {
+        if (named == null || mayReceive(named, problem, sent)) {
             return named;
         }
         boolean firstRejection = shutdownRejections.get() + holderSearches.get() == 0;
         if (firstRejection) {
             LOG.warn(
-                    "The call {} has credentials, and is not sent to {}, which its response names. If that host belongs to"
+                    "The call {} is not sent to {}, which its response names. If that host belongs to"
                             + " the called service, list it in assent.propagation.hosts.",
                     path,
                     CallPath.originOf(named));
@@ -176,15 +176,22 @@ final class Resend {
 
     /**
      * Returns whether the call may go to a URL that a response has named. The response can come from the target of a
-     * redirect, from which the HTTP client has withheld the call's credentials. That host must not obtain them by
+     * redirect, which has received neither the transaction nor the call's credentials. That host must not obtain them by
      * naming itself.
      */
-    private boolean mayReceive(URI target, HttpHeaders sent) {
+    private boolean mayReceive(URI target, ReceivedProblem problem, HttpHeaders sent) {
         String origin = CallPath.originOf(target);
         return origin.equals(CallPath.originOf(original))
                 || propagator.isListed(target)
                 || holdsKnownBranch(origin)
-                || responderHasCredentials(sent);
+                || (responderMayName(target, problem) && responderHasCredentials(sent));
+    }
+
+    /** A service that knows the transaction may pass it on, as it does in its own calls. */
+    private boolean responderMayName(URI target, ReceivedProblem problem) {
+        return propagator.mayReceiveContext(target)
+                || problem.transaction()
+                        .equals(context.idIfBegun().orElseThrow().toString());
     }
 
     private boolean holdsKnownBranch(String origin) {

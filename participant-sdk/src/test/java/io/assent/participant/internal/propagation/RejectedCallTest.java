@@ -10,8 +10,12 @@ import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.protocol.SystemTest;
+import io.assent.transport.HostList;
 import java.net.ConnectException;
+import java.net.URI;
 import java.net.http.HttpClient;
+import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -220,15 +224,46 @@ class RejectedCallTest extends InitiatorFixture {
     void callWithCredentialsIsRetriedAtAListedHost() {
         bankA.respond(elsewhere(bankB.url()));
         bankB.respondWithBranches(A);
-        RestClient listing = RestClient.builder()
-                .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(new PropagationInterceptor(
-                        new Propagator(client.coordinators(), () -> true, url -> true, () -> true)))
-                .build();
 
-        template().execute(transaction -> callWithCredentials(listing));
+        template().execute(transaction -> callWithCredentials(listing("127.0.0.1")));
 
         assertThat(bankB.calls().getFirst().getHeader("Authorization")).isEqualTo("Bearer user");
+    }
+
+    @Test
+    void asteriskDoesNotSendCredentialsToAHostThatAResponseNames() {
+        bankA.respond(elsewhere(bankB.url()));
+
+        assertThatThrownBy(() -> template().execute(transaction -> callWithCredentials(listing("*"))))
+                .isInstanceOf(HttpClientErrorException.Conflict.class);
+
+        assertThat(bankB.calls()).isEmpty();
+    }
+
+    @Test
+    void unlistedInstanceReceivesTheCallOnlyIfTheResponseThatNamesItKnowsTheTransaction() {
+        RestClient listing = listing(URI.create(bankA.url()).getAuthority());
+        Supplier<String> call = () -> template()
+                .execute(transaction ->
+                        listing.post().uri(bankA.url()).retrieve().body(String.class));
+        bankB.respondWithBranches(A);
+
+        bankA.respond(elsewhere(bankB.url()));
+        assertThatThrownBy(call::get).isInstanceOf(HttpClientErrorException.Conflict.class);
+        assertThat(bankB.calls()).isEmpty();
+
+        bankA.respond(elsewhere(bankB.url() + "\",\"transaction\":\"" + StubCoordinator.TRANSACTION));
+        call.get();
+        assertThat(bankB.calls()).hasSize(1);
+    }
+
+    private RestClient listing(String host) {
+        HostList hosts = new HostList(List.of(host));
+        return RestClient.builder()
+                .requestFactory(requestFactory(TIMEOUT))
+                .requestInterceptor(new PropagationInterceptor(
+                        new Propagator(client.coordinators(), () -> true, hosts::contains, () -> true)))
+                .build();
     }
 
     /** Adds the credentials after the SDK's interceptor has run. */

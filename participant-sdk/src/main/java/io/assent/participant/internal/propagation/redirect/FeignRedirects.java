@@ -1,0 +1,58 @@
+package io.assent.participant.internal.propagation.redirect;
+
+import feign.Client;
+import feign.Request;
+import feign.Response;
+import java.io.IOException;
+import java.net.URI;
+import java.util.function.Function;
+
+/**
+ * Applies the {@link RedirectPolicy} to Feign. Each of its clients can be told not to follow the redirects of one
+ * request, so this decorator follows them for a request in a transaction or saga.
+ *
+ * @param withoutBalancer sends a redirected request, whose host a load balancer would take for a service name
+ * @param uriOf parses the URL of a request
+ */
+public record FeignRedirects(Client client, Client withoutBalancer, Function<Request, URI> uriOf, RedirectPolicy policy)
+        implements Client {
+
+    /** The default of {@code HttpURLConnection}. */
+    private static final int MAX_REDIRECTS = 20;
+
+    @Override
+    public Response execute(Request request, Request.Options options) throws IOException {
+        if (!options.isFollowRedirects() || !RedirectPolicy.hasContext(name -> Hop.firstOf(request.headers(), name))) {
+            return client.execute(request, options);
+        }
+        Request.Options direct = new Request.Options(
+                options.connectTimeout(),
+                options.connectTimeoutUnit(),
+                options.readTimeout(),
+                options.readTimeoutUnit(),
+                /* followRedirects= */ false);
+        Response response = client.execute(request, direct);
+        // The request of the response has the address that a load balancer has chosen.
+        Request sent = response.request();
+        Hop hop = Hop.first(uriOf.apply(sent), sent.httpMethod().name(), sent.headers());
+        while (hop.redirects() < MAX_REDIRECTS) {
+            hop = hop.next(response.status(), Hop.firstOf(response.headers(), "Location"), policy);
+            if (hop == null) {
+                break;
+            }
+            response.close();
+            response = withoutBalancer.execute(requestFor(hop, request), direct);
+        }
+        return response;
+    }
+
+    private static Request requestFor(Hop hop, Request first) {
+        return Request.create(
+                Request.HttpMethod.valueOf(hop.method()),
+                hop.uri().toString(),
+                hop.headers(),
+                hop.hasBody() ? first.body() : null,
+                first.charset(),
+                first.requestTemplate());
+    }
+}

@@ -1,0 +1,71 @@
+package io.assent.participant.internal.propagation.redirect;
+
+import io.assent.participant.internal.propagation.redirect.RedirectPolicy.RequestHeaders;
+import java.net.URI;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request of a call whose redirects the SDK follows itself, because its client offers no hook between two hops. The
+ * rules are those of the JDK's client.
+ *
+ * @param first the URL of the call's first request
+ * @param redirects the number of redirects that have led to this request
+ * @param hasBody whether the request repeats the first one's body
+ */
+record Hop(URI first, URI uri, String method, Map<String, Collection<String>> headers, int redirects, boolean hasBody) {
+
+    private static final Set<Integer> STATUSES = Set.of(301, 302, 303, 307, 308);
+    private static final int SEE_OTHER = 303;
+    private static final List<String> OF_ONE_ORIGIN = List.of("Authorization", "Cookie", "Host", "Origin", "Referer");
+    private static final List<String> OF_THE_BODY = List.of("Content-Length", "Content-Type", "Transfer-Encoding");
+
+    static Hop first(URI uri, String method, Map<String, ? extends Collection<String>> headers) {
+        return new Hop(uri, uri, method, copyOf(headers), 0, true);
+    }
+
+    private static Map<String, Collection<String>> copyOf(Map<String, ? extends Collection<String>> headers) {
+        Map<String, Collection<String>> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        copy.putAll(headers);
+        return copy;
+    }
+
+    static @Nullable String firstOf(Map<String, Collection<String>> headers, String name) {
+        return headers.getOrDefault(name, List.of()).stream().findFirst().orElse(null);
+    }
+
+    /** Returns the request that a response asks for, or null if it is no redirect or would give up TLS. */
+    @Nullable
+    Hop next(int status, @Nullable String location, RedirectPolicy policy) {
+        if (location == null || !STATUSES.contains(status)) {
+            return null;
+        }
+        URI target = uri.resolve(location);
+        if (!"https".equalsIgnoreCase(target.getScheme()) && !uri.getScheme().equalsIgnoreCase(target.getScheme())) {
+            return null;
+        }
+        boolean becomesGet = status == SEE_OTHER || (status < SEE_OTHER && method.equals("POST"));
+        String nextMethod = becomesGet ? "GET" : method;
+        Map<String, Collection<String>> kept = copyOf(headers);
+        if (becomesGet) {
+            OF_THE_BODY.forEach(kept::remove);
+        }
+        if (!RedirectPolicy.isSameOrigin(uri, target)) {
+            OF_ONE_ORIGIN.forEach(kept::remove);
+        }
+        policy.apply(
+                first,
+                target,
+                nextMethod,
+                new RequestHeaders(
+                        kept.keySet(),
+                        name -> firstOf(kept, name),
+                        kept::remove,
+                        (name, value) -> kept.put(name, List.of(value))));
+        return new Hop(first, target, nextMethod, kept, redirects + 1, hasBody && !becomesGet);
+    }
+}

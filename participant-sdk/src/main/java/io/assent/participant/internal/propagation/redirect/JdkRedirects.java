@@ -1,0 +1,182 @@
+package io.assent.participant.internal.propagation.redirect;
+
+import java.io.IOException;
+import java.net.Authenticator;
+import java.net.CookieHandler;
+import java.net.ProxySelector;
+import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.net.http.HttpResponse.PushPromiseHandler;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.ConfigurablePropertyAccessor;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Applies the {@link RedirectPolicy} to the JDK's client, which has neither a hook nor a setting for one request. This
+ * decorator therefore sends a request in a transaction or saga through a copy of the client that follows no redirects,
+ * and follows them itself. All other requests use the original. Spring calls only {@link #sendAsync(HttpRequest,
+ * BodyHandler)}.
+ */
+public final class JdkRedirects extends HttpClient {
+
+    private static final String FIELD = "httpClient";
+
+    /** The default of the JDK's client. */
+    private static final int MAX_REDIRECTS = 4;
+
+    private final HttpClient original;
+    private final Supplier<HttpClient> direct;
+    private final RedirectPolicy policy;
+
+    private JdkRedirects(HttpClient original, RedirectPolicy policy) {
+        this.original = original;
+        this.direct = SingletonSupplier.of(() -> withoutRedirects(original));
+        this.policy = policy;
+    }
+
+    /** Decorates the client of a request factory or a connector, which has no setter for it. */
+    public static void addTo(Object owner, RedirectPolicy policy) {
+        ConfigurablePropertyAccessor fields = PropertyAccessorFactory.forDirectFieldAccess(owner);
+        if (fields.getPropertyValue(FIELD) instanceof HttpClient client && client.followRedirects() != Redirect.NEVER) {
+            fields.setPropertyValue(FIELD, new JdkRedirects(client, policy));
+        }
+    }
+
+    private static HttpClient withoutRedirects(HttpClient client) {
+        Builder copy = HttpClient.newBuilder()
+                .version(client.version())
+                .sslContext(client.sslContext())
+                .sslParameters(client.sslParameters());
+        client.authenticator().ifPresent(copy::authenticator);
+        client.connectTimeout().ifPresent(copy::connectTimeout);
+        client.cookieHandler().ifPresent(copy::cookieHandler);
+        client.executor().ifPresent(copy::executor);
+        client.proxy().ifPresent(copy::proxy);
+        return copy.build();
+    }
+
+    @Override
+    public <T> CompletableFuture<HttpResponse<T>> sendAsync(HttpRequest request, BodyHandler<T> handler) {
+        return RedirectPolicy.hasContext(
+                        name -> request.headers().firstValue(name).orElse(null))
+                ? follow(
+                        Hop.first(
+                                request.uri(),
+                                request.method(),
+                                request.headers().map()),
+                        request,
+                        handler)
+                : original.sendAsync(request, handler);
+    }
+
+    private <T> CompletableFuture<HttpResponse<T>> follow(Hop hop, HttpRequest request, BodyHandler<T> handler) {
+        CompletableFuture<CompletableFuture<?>> redirected = new CompletableFuture<>();
+        CompletableFuture<HttpResponse<T>> result = direct.get()
+                .sendAsync(
+                        request,
+                        response -> next(hop, response.statusCode(), response.headers()) == null
+                                ? handler.apply(response)
+                                : BodySubscribers.replacing(null))
+                .thenCompose(response -> {
+                    Hop next = next(hop, response.statusCode(), response.headers());
+                    if (next == null) {
+                        return CompletableFuture.completedFuture(response);
+                    }
+                    CompletableFuture<HttpResponse<T>> later = follow(next, requestFor(next, request), handler);
+                    redirected.complete(later);
+                    return later;
+                });
+        // Cancelling the result, as Spring does after a timeout, reaches only the first exchange by itself.
+        var _ = result.exceptionally(_ -> {
+            var _ = redirected.thenAccept(later -> later.cancel(true));
+            return null;
+        });
+        return result;
+    }
+
+    private @Nullable Hop next(Hop hop, int status, HttpHeaders headers) {
+        return hop.redirects() < MAX_REDIRECTS
+                ? hop.next(status, headers.firstValue("Location").orElse(null), policy)
+                : null;
+    }
+
+    private static HttpRequest requestFor(Hop hop, HttpRequest previous) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(previous, (_, _) -> false)
+                .uri(hop.uri())
+                .method(
+                        hop.method(),
+                        previous.bodyPublisher().filter(_ -> hop.hasBody()).orElseGet(BodyPublishers::noBody));
+        hop.headers().forEach((name, values) -> values.forEach(value -> request.header(name, value)));
+        return request.build();
+    }
+
+    @Override
+    public <T> CompletableFuture<HttpResponse<T>> sendAsync(
+            HttpRequest request, BodyHandler<T> handler, PushPromiseHandler<T> pushes) {
+        return original.sendAsync(request, handler, pushes);
+    }
+
+    @Override
+    public <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> handler)
+            throws IOException, InterruptedException {
+        return original.send(request, handler);
+    }
+
+    @Override
+    public Optional<CookieHandler> cookieHandler() {
+        return original.cookieHandler();
+    }
+
+    @Override
+    public Optional<Duration> connectTimeout() {
+        return original.connectTimeout();
+    }
+
+    @Override
+    public Redirect followRedirects() {
+        return original.followRedirects();
+    }
+
+    @Override
+    public Optional<ProxySelector> proxy() {
+        return original.proxy();
+    }
+
+    @Override
+    public SSLContext sslContext() {
+        return original.sslContext();
+    }
+
+    @Override
+    public SSLParameters sslParameters() {
+        return original.sslParameters();
+    }
+
+    @Override
+    public Optional<Authenticator> authenticator() {
+        return original.authenticator();
+    }
+
+    @Override
+    public Version version() {
+        return original.version();
+    }
+
+    @Override
+    public Optional<Executor> executor() {
+        return original.executor();
+    }
+}

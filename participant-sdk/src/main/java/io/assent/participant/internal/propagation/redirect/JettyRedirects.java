@@ -1,0 +1,35 @@
+package io.assent.participant.internal.propagation.redirect;
+
+import io.assent.participant.internal.propagation.redirect.RedirectPolicy.RequestHeaders;
+import java.net.URI;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.transport.HttpConversation;
+import org.eclipse.jetty.client.transport.HttpRequest;
+
+/** Applies the {@link RedirectPolicy} to Jetty's client, which queues each hop as a request of one conversation. */
+public record JettyRedirects(RedirectPolicy policy) {
+
+    private static final String FIRST = JettyRedirects.class.getName();
+
+    public void addTo(HttpClient client) {
+        client.getRequestListeners().addQueuedListener(this::onQueued);
+    }
+
+    private void onQueued(Request request) {
+        if (!RedirectPolicy.hasContext(request.getHeaders()::get)) {
+            return;
+        }
+        HttpConversation conversation = ((HttpRequest) request).getConversation();
+        URI origin = URI.create(request.getScheme() + "://" + request.getHost() + ":" + request.getPort());
+        if (conversation.getAttribute(FIRST) instanceof URI first) {
+            request.headers(fields -> policy.apply(
+                    first,
+                    origin,
+                    request.getMethod(),
+                    new RequestHeaders(fields.getFieldNamesCollection(), fields::get, fields::remove, fields::put)));
+        } else {
+            conversation.setAttribute(FIRST, origin);
+        }
+    }
+}
