@@ -27,11 +27,13 @@ import org.springframework.boot.ssl.SslBundles;
  * @param sharedSecret the value of {@code assent.security.secret}, or {@code null}
  * @param clientSecret the secret of this service alone, or {@code null}
  * @param requireSignature whether only a signature identifies a coordinator
+ * @param declared whether the service has a secret, or has asked for signatures
  */
 record ServiceSecurity(
         @Nullable RotatingSecret sharedSecret,
         @Nullable RotatingSecret clientSecret,
         boolean requireSignature,
+        boolean declared,
         Tls tls) {
 
     static ServiceSecurity of(InitiatorProperties.Security properties, SslBundles bundles) {
@@ -45,6 +47,7 @@ record ServiceSecurity(
                 shared,
                 own,
                 properties.requireSignature() || onlySignatures,
+                properties.requireSignature() || shared != null || own != null,
                 Tls.of(ClientSecurity.SSL_BUNDLE, properties.sslBundle(), bundles));
     }
 
@@ -75,7 +78,7 @@ record ServiceSecurity(
      * @param acceptsPeers whether peers may ask for the outcome of a transaction
      */
     EndpointAccess endpointAccess(CoordinatorKeys keys, boolean acceptsPeers) {
-        return new EndpointAccess(sharedSecret, keys, requireSignature, forPeers(), acceptsPeers);
+        return new EndpointAccess(sharedSecret, keys, requireSignature, forPeers(), acceptsPeers, declared);
     }
 
     /**

@@ -253,7 +253,7 @@ class RejectedCallTest extends InitiatorFixture {
         assertThat(bankB.calls()).isEmpty();
 
         bankA.respond(elsewhere(bankB.url() + "\",\"transaction\":\"" + StubCoordinator.TRANSACTION));
-        call.get();
+        var _ = call.get();
         assertThat(bankB.calls()).hasSize(1);
     }
 

@@ -150,7 +150,7 @@ final class ParticipantProxy implements AutoCloseable {
                 }
             }
             byte[] response = (host.equals(BANK)
-                            ? forwardToBank(batch)
+                            ? forwardToBank(batch, exchange.getRequestHeaders().getFirst(Headers.ENDPOINT_SIGNATURE))
                             : YesVotingParticipant.responseTo(messages).toString())
                     .getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().set("Content-Type", MediaType.APPLICATION_JSON_VALUE);
@@ -161,9 +161,10 @@ final class ParticipantProxy implements AutoCloseable {
         }
     }
 
-    private String forwardToBank(ObjectNode batch) {
+    private String forwardToBank(ObjectNode batch, String signature) {
         String response = http.post()
                 .uri(bank + ENDPOINT)
+                .header(Headers.ENDPOINT_SIGNATURE, signature)
                 .contentType(MediaType.APPLICATION_JSON)
                 .body(batch.toString())
                 .retrieve()

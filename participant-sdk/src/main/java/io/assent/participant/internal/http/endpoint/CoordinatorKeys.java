@@ -109,8 +109,8 @@ public final class CoordinatorKeys {
     }
 
     /**
-     * Returns whether the header has a valid signature by a known key. This method serves an endpoint that
-     * requires no signature, so it logs no rejection. It also does not wait for an unknown key, but fetches that key in
+     * Returns whether the header has a valid signature by a known key. This method rejects nothing, so it
+     * logs nothing. It also does not wait for an unknown key, but fetches that key in
      * the background for the coordinator's next attempt.
      */
     boolean isSigned(String header) {

@@ -22,13 +22,16 @@ import org.springframework.http.HttpHeaders;
  * @param peerSecret authenticates peers, or {@code null} without a secret
  * @param peers whether the endpoint accepts peers, which are the other members of a THREE_PHASE transaction when they
  *     ask for its outcome
+ * @param awaitsKeys whether {@link #hasCredentials} waits for an unknown key. Otherwise a request with that key must pass
+ *     the application's filters, and the coordinator repeats it if one of them rejects it
  */
 public record EndpointAccess(
         @Nullable RotatingSecret secret,
         CoordinatorKeys keys,
         boolean signatureRequired,
         @Nullable PeerSecret peerSecret,
-        boolean peers) {
+        boolean peers,
+        boolean awaitsKeys) {
 
     public enum Sender {
         COORDINATOR,
@@ -50,7 +53,7 @@ public record EndpointAccess(
      * be the only protection of an open endpoint.
      */
     public boolean hasCredentials(HttpServletRequest request) {
-        if (secret != null || signatureRequired) {
+        if (awaitsKeys) {
             return identify(request) != Sender.UNKNOWN;
         }
         String signatures = request.getHeader(Headers.ENDPOINT_SIGNATURE);

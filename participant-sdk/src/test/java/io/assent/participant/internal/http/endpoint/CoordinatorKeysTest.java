@@ -136,7 +136,8 @@ class CoordinatorKeysTest {
     @Test
     void endpointBoundSignatureAuthenticatesACoordinatorThatSendsNoSecret() {
         publishKey(pair);
-        EndpointAccess access = new EndpointAccess(RotatingSecret.fixed("secret", SECRET), keys, false, null, false);
+        EndpointAccess access =
+                new EndpointAccess(RotatingSecret.fixed("secret", SECRET), keys, false, null, false, true);
 
         assertThat(identify(access, Map.of(Headers.ENDPOINT_SIGNATURE, signFor(OWN))))
                 .isEqualTo(EndpointAccess.Sender.COORDINATOR);
@@ -148,7 +149,7 @@ class CoordinatorKeysTest {
     void peerCredentialsForOneEndpointAreRejectedAtAnother() {
         RotatingSecret secret = RotatingSecret.fixed("secret", SECRET);
         PeerSecret peer = new PeerSecret(secret);
-        EndpointAccess access = new EndpointAccess(secret, keys, true, peer, true);
+        EndpointAccess access = new EndpointAccess(secret, keys, true, peer, true, true);
 
         assertThat(identify(access, peer.headersFor(OWN))).isEqualTo(EndpointAccess.Sender.PEER);
         assertThat(identify(access, peer.headersFor(SHOP))).isEqualTo(EndpointAccess.Sender.UNKNOWN);
@@ -159,13 +160,13 @@ class CoordinatorKeysTest {
 
     @Test
     void rejectsAnAnonymousCallerIfSignaturesAreRequired() {
-        assertThat(identify(new EndpointAccess(null, keys, true, null, true), Map.of()))
+        assertThat(identify(new EndpointAccess(null, keys, true, null, true, true), Map.of()))
                 .isEqualTo(EndpointAccess.Sender.UNKNOWN);
     }
 
     @Test
     void endpointWithoutAuthenticationRejectsRequestsWithAnOriginHeader() {
-        EndpointAccess access = new EndpointAccess(null, keys, false, null, false);
+        EndpointAccess access = new EndpointAccess(null, keys, false, null, false, false);
 
         assertThat(identify(access, Map.of())).isEqualTo(EndpointAccess.Sender.COORDINATOR);
         assertThat(identify(access, Map.of("Origin", "http://rebound.example")))
@@ -175,7 +176,7 @@ class CoordinatorKeysTest {
     @Test
     void openEndpointFindsCredentialsOnlyInARequestThatIsSignedForIt() {
         publishKey(pair);
-        EndpointAccess open = new EndpointAccess(null, keys, false, null, true);
+        EndpointAccess open = new EndpointAccess(null, keys, false, null, true, false);
 
         await().atMost(Duration.ofMinutes(1)).until(() -> open.hasCredentials(signedFor(OWN)));
 

@@ -59,7 +59,7 @@ class BranchEndpointTest {
                 CoordinatorKeys.FETCH_INTERVAL);
         RotatingSecret shared = secret == null ? null : RotatingSecret.fixed("secret", secret);
         return new EndpointAccess(
-                shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared), peers);
+                shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared), peers, true);
     }
 
     private static MockHttpServletResponse post(BranchEndpoint endpoint, String body, @Nullable String authorization) {
