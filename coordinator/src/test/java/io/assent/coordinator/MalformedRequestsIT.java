@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
  * Sends bad requests to the leader and to a follower of a real cluster. They are derived, with a fixed seed, from each
  * operation of the OpenAPI document, and from the LRA routes, which the document does not describe.
  */
-@SystemTest
+@FullTierTest
 @ExtendWith(OutputCaptureExtension.class)
 class MalformedRequestsIT {
 

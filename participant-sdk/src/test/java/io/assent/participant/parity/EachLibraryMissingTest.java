@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;
@@ -38,7 +38,7 @@ import org.springframework.web.context.support.GenericWebApplicationContext;
  * <p>Only the SDK's classes are loaded again, which is much faster than {@link MissingLibrariesTest}. A
  * {@code FilteredClassLoader} alone would affect the conditions but not the linking of those classes.
  */
-@SystemTest
+@FullTierTest
 class EachLibraryMissingTest {
 
     private static final Pattern OPTIONAL =

@@ -1,7 +1,7 @@
 package io.assent.participant.parity;
 
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -13,7 +13,7 @@ import org.springframework.transaction.annotation.Isolation;
  * Tests the {@link ConcurrentParityContract} on MariaDB, with {@code innodb_snapshot_isolation} off and, if the server
  * has that variable, on.
  */
-@SystemTest
+@FullTierTest
 class MariaDbConcurrentParityTest extends ConcurrentParityContract {
 
     private static final String SNAPSHOT = "snapshot isolation";

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Polling;
 import io.assent.protocol.FullTierPart;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Repository;
-import io.assent.protocol.SystemTest;
 import io.assent.system.Timeouts;
 import io.assent.system.documentation.CodeBlocks;
 import java.io.IOException;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that a layered application means the same after it has adopted Assent by the guides. The control is the same
  * source without the annotations and without the SDK. Each route of its controller is a scenario.
  */
-@SystemTest
+@FullTierTest
 @Tag(FullTierPart.PAGES)
 class LayeredApplicationIT {
 

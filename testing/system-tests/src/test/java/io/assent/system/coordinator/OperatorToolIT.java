@@ -9,7 +9,7 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.FailoverDrill;
 import io.assent.system.PlainHttp;
@@ -36,7 +36,7 @@ import tools.jackson.databind.json.JsonMapper;
  * a dead node, and restores the backup of the last survivor. Node n1, which starts without a replica, is the only
  * endpoint.
  */
-@SystemTest
+@FullTierTest
 class OperatorToolIT {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

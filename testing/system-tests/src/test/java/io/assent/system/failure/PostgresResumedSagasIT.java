@@ -1,10 +1,10 @@
 package io.assent.system.failure;
 
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 
 /** Runs the {@link ResumedSagasContract} with the agency on PostgreSQL. */
-@SystemTest
+@FullTierTest
 class PostgresResumedSagasIT extends ResumedSagasContract {
 
     @Override

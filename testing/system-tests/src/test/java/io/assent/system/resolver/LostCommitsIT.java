@@ -15,8 +15,8 @@ import io.assent.launcher.Directories;
 import io.assent.launcher.Engine;
 import io.assent.launcher.HttpServers;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.CommitsView;
 import io.assent.protocol.saga.Links;
@@ -39,7 +39,7 @@ import org.springframework.core.io.ClassPathResource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests {@code assent lost-commits} on PostgreSQL and MariaDB servers that are restored from copies of their files. */
-@SystemTest
+@FullTierTest
 class LostCommitsIT {
 
     private static final String COMPENSATED_ROW = "c".repeat(64);

@@ -6,8 +6,8 @@ import static io.assent.system.resolver.PreparedBranchesFixture.PREPARED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -15,7 +15,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code assent prepared-branches} on PostgreSQL and MariaDB. */
-@SystemTest
+@FullTierTest
 class PreparedBranchesIT extends PreparedBranchesContract {
 
     @Override
