@@ -34,11 +34,12 @@
             <artifactId>jboss-logging</artifactId>
             <version>3.6.3.Final</version>
         </dependency>
-        <!-- The journal is Narayana's fastest store that syncs its writes to disk. -->
+        <!-- The journal is Narayana's fastest store that syncs its writes to disk. Artemis 2.58 no longer brings its
+             native library. -->
         <dependency>
             <groupId>org.apache.activemq</groupId>
             <artifactId>artemis-journal</artifactId>
-            <version>2.58.0</version>
+            <version>2.44.0</version>
         </dependency>
 
         <!-- REST-AT and the server that hosts it. -->
