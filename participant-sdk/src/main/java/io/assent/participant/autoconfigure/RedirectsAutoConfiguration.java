@@ -42,7 +42,8 @@ public final class RedirectsAutoConfiguration {
     @Bean
     ClientHttpRequestFactoryBuilderCustomizer<JdkClientHttpRequestFactoryBuilder> assentJdkRedirects(
             RedirectPolicy policy) {
-        return builder -> builder.withCustomizer(factory -> JdkRedirects.addTo(factory, policy));
+        return builder -> builder.withHttpClientCustomizer(JdkRedirects::onBuilder)
+                .withCustomizer(factory -> JdkRedirects.addTo(factory, policy));
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -52,7 +53,8 @@ public final class RedirectsAutoConfiguration {
         @Bean
         ClientHttpConnectorBuilderCustomizer<JdkClientHttpConnectorBuilder> assentReactiveJdkRedirects(
                 RedirectPolicy policy) {
-            return builder -> builder.withCustomizer(connector -> JdkRedirects.addTo(connector, policy));
+            return builder -> builder.withHttpClientCustomizer(JdkRedirects::onBuilder)
+                    .withCustomizer(connector -> JdkRedirects.addTo(connector, policy));
         }
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.propagation;
 
 import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import io.assent.participant.autoconfigure.InitiatorAutoConfiguration;
@@ -14,6 +15,7 @@ import io.assent.protocol.api.Headers;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -133,6 +135,26 @@ class RedirectTest extends InitiatorFixture {
             assertThat(sdkHeadersAtTarget()).containsExactly("Assent-Call");
             assertThat(bankB.calls().getLast().getHeader("Assent-Call")).isEqualTo("unpropagated");
         });
+    }
+
+    @Test
+    void targetOfFeignsRedirectCannotObtainTheCredentialsByNamingItselfAsAnInstance() {
+        Propagator anyHost = new Propagator(client.coordinators(), () -> true, _ -> true, () -> true);
+        Bank bank = feign.Feign.builder()
+                .addCapability(new FeignPropagation(anyHost))
+                .requestInterceptor(request -> request.header("Authorization", "Bearer user"))
+                .target(Bank.class, bankA.url());
+        bankA.respond(aResponse().withStatus(307).withHeader("Location", bankB.url() + "/moved"));
+        bankB.respond(aResponse()
+                .withStatus(409)
+                .withHeader("Content-Type", "application/problem+json")
+                .withBody(
+                        "{\"type\":\"urn:assent:problem:branch-elsewhere\",\"instanceUrl\":\"" + bankB.url() + "\"}"));
+
+        assertThatThrownBy(() -> template().execute(transaction -> bank.take("order")))
+                .isInstanceOf(feign.FeignException.Conflict.class);
+
+        assertThat(bankB.calls()).isNotEmpty().noneMatch(call -> call.containsHeader("Authorization"));
     }
 
     @ParameterizedTest

@@ -36,20 +36,35 @@ public record FeignRedirects(Client client, Client withoutBalancer, Function<Req
         Request sent = response.request();
         Hop hop = Hop.first(uriOf.apply(sent), sent.httpMethod().name(), sent.headers());
         while (hop.redirects() < MAX_REDIRECTS) {
-            hop = hop.next(response.status(), Hop.firstOf(response.headers(), "Location"), policy);
-            if (hop == null) {
+            Hop next = hop.next(response.status(), Hop.firstOf(response.headers(), "Location"), policy);
+            if (next == null) {
                 break;
             }
+            hop = next;
             response.close();
             response = withoutBalancer.execute(requestFor(hop, request), direct);
         }
-        return response;
+        // As after a client's own redirects, the response names the first request, which had all credentials.
+        return hop.redirects() == 0
+                ? response
+                : response.toBuilder().request(sent).build();
     }
 
-    private static Request requestFor(Hop hop, Request first) {
+    /** Keeps the service's name if a decorator hides the load balancer, which would not find the instance's address. */
+    private String urlOf(Hop hop, Request first) {
+        if (!client.equals(withoutBalancer) || !RedirectPolicy.isSameOrigin(hop.first(), hop.uri())) {
+            return hop.uri().toString();
+        }
+        URI named = uriOf.apply(first);
+        String query = hop.uri().getRawQuery();
+        return named.getScheme() + "://" + named.getRawAuthority() + hop.uri().getRawPath()
+                + (query == null ? "" : "?" + query);
+    }
+
+    private Request requestFor(Hop hop, Request first) {
         return Request.create(
                 Request.HttpMethod.valueOf(hop.method()),
-                hop.uri().toString(),
+                urlOf(hop, first),
                 hop.headers(),
                 hop.hasBody() ? first.body() : null,
                 first.charset(),

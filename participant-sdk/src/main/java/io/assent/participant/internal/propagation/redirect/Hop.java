@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 record Hop(URI first, URI uri, String method, Map<String, Collection<String>> headers, int redirects, boolean hasBody) {
 
     private static final Set<Integer> STATUSES = Set.of(301, 302, 303, 307, 308);
+    private static final Pattern UNENCODED = Pattern.compile("[ \"<>^`{|}]");
     private static final int SEE_OTHER = 303;
     private static final List<String> OF_ONE_ORIGIN = List.of("Authorization", "Cookie", "Host", "Origin", "Referer");
     private static final List<String> OF_THE_BODY = List.of("Content-Length", "Content-Type", "Transfer-Encoding");
@@ -38,14 +40,16 @@ record Hop(URI first, URI uri, String method, Map<String, Collection<String>> he
         return headers.getOrDefault(name, List.of()).stream().findFirst().orElse(null);
     }
 
-    /** Returns the request that a response asks for, or null if it is no redirect or would give up TLS. */
+    /** Returns the request that a response asks for, or null if it is no valid redirect or would give up TLS. */
     @Nullable
     Hop next(int status, @Nullable String location, RedirectPolicy policy) {
         if (location == null || !STATUSES.contains(status)) {
             return null;
         }
-        URI target = uri.resolve(location);
-        if (!"https".equalsIgnoreCase(target.getScheme()) && !uri.getScheme().equalsIgnoreCase(target.getScheme())) {
+        URI target = resolve(location);
+        if (target == null
+                || (!"https".equalsIgnoreCase(target.getScheme())
+                        && !uri.getScheme().equalsIgnoreCase(target.getScheme()))) {
             return null;
         }
         boolean becomesGet = status == SEE_OTHER || (status < SEE_OTHER && method.equals("POST"));
@@ -67,5 +71,17 @@ record Hop(URI first, URI uri, String method, Map<String, Collection<String>> he
                         kept::remove,
                         (name, value) -> kept.put(name, List.of(value))));
         return new Hop(first, target, nextMethod, kept, redirects + 1, hasBody && !becomesGet);
+    }
+
+    /** Accepts the characters that servers leave unencoded, and keeps the path for a location that is only a query. */
+    private @Nullable URI resolve(String location) {
+        String encoded = UNENCODED
+                .matcher(location)
+                .replaceAll(found -> "%%%02X".formatted((int) found.group().charAt(0)));
+        try {
+            return uri.resolve(encoded.startsWith("?") ? uri.getRawPath() + encoded : encoded);
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
     }
 }

@@ -7,12 +7,12 @@ import java.net.ProxySelector;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.PushPromiseHandler;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -37,35 +37,33 @@ public final class JdkRedirects extends HttpClient {
     /** The default of the JDK's client. */
     private static final int MAX_REDIRECTS = 4;
 
+    /** A client does not reveal all of its settings, such as its local address, so the copy comes from its builder. */
+    private static final ThreadLocal<@Nullable Builder> BUILDER = new ThreadLocal<>();
+
     private final HttpClient original;
     private final Supplier<HttpClient> direct;
     private final RedirectPolicy policy;
 
-    private JdkRedirects(HttpClient original, RedirectPolicy policy) {
+    private JdkRedirects(HttpClient original, Builder builder, RedirectPolicy policy) {
         this.original = original;
-        this.direct = SingletonSupplier.of(() -> withoutRedirects(original));
+        this.direct = SingletonSupplier.of(
+                () -> builder.followRedirects(Redirect.NEVER).build());
         this.policy = policy;
+    }
+
+    /** Notes the builder of the client that this thread passes to {@link #addTo} next. */
+    public static void onBuilder(Builder builder) {
+        BUILDER.set(builder);
     }
 
     /** Decorates the client of a request factory or a connector, which has no setter for it. */
     public static void addTo(Object owner, RedirectPolicy policy) {
+        Builder builder = Objects.requireNonNull(BUILDER.get());
+        BUILDER.remove();
         ConfigurablePropertyAccessor fields = PropertyAccessorFactory.forDirectFieldAccess(owner);
         if (fields.getPropertyValue(FIELD) instanceof HttpClient client && client.followRedirects() != Redirect.NEVER) {
-            fields.setPropertyValue(FIELD, new JdkRedirects(client, policy));
+            fields.setPropertyValue(FIELD, new JdkRedirects(client, builder, policy));
         }
-    }
-
-    private static HttpClient withoutRedirects(HttpClient client) {
-        Builder copy = HttpClient.newBuilder()
-                .version(client.version())
-                .sslContext(client.sslContext())
-                .sslParameters(client.sslParameters());
-        client.authenticator().ifPresent(copy::authenticator);
-        client.connectTimeout().ifPresent(copy::connectTimeout);
-        client.cookieHandler().ifPresent(copy::cookieHandler);
-        client.executor().ifPresent(copy::executor);
-        client.proxy().ifPresent(copy::proxy);
-        return copy.build();
     }
 
     @Override
@@ -114,11 +112,11 @@ public final class JdkRedirects extends HttpClient {
     }
 
     private static HttpRequest requestFor(Hop hop, HttpRequest previous) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(previous, (_, _) -> false)
-                .uri(hop.uri())
-                .method(
-                        hop.method(),
-                        previous.bodyPublisher().filter(_ -> hop.hasBody()).orElseGet(BodyPublishers::noBody));
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(previous, (_, _) -> false).uri(hop.uri());
+        if (!hop.hasBody()) {
+            request.GET();
+        }
         hop.headers().forEach((name, values) -> values.forEach(value -> request.header(name, value)));
         return request.build();
     }

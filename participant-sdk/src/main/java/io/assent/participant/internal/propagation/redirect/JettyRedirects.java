@@ -7,16 +7,16 @@ import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.transport.HttpConversation;
 import org.eclipse.jetty.client.transport.HttpRequest;
 
-/** Applies the {@link RedirectPolicy} to Jetty's client, which queues each hop as a request of one conversation. */
+/** Applies the {@link RedirectPolicy} to Jetty's client, which begins each hop as a request of one conversation. */
 public record JettyRedirects(RedirectPolicy policy) {
 
     private static final String FIRST = JettyRedirects.class.getName();
 
     public void addTo(HttpClient client) {
-        client.getRequestListeners().addQueuedListener(this::onQueued);
+        client.getRequestListeners().addBeginListener(this::onBegin);
     }
 
-    private void onQueued(Request request) {
+    private void onBegin(Request request) {
         if (!RedirectPolicy.hasContext(request.getHeaders()::get)) {
             return;
         }

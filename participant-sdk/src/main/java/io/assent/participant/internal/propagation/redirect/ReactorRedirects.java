@@ -52,10 +52,10 @@ public final class ReactorRedirects extends ChannelOutboundHandlerAdapter {
 
     /** Leaves out the path and the query, in which this client accepts characters that a URI forbids. */
     private static URI originOf(String url) {
-        return UriComponentsBuilder.fromUriString(url, UriComponentsBuilder.ParserType.WHAT_WG)
+        return URI.create(UriComponentsBuilder.fromUriString(url, UriComponentsBuilder.ParserType.WHAT_WG)
                 .replacePath(null)
                 .replaceQuery(null)
-                .build()
-                .toUri();
+                .fragment(null)
+                .toUriString());
     }
 }

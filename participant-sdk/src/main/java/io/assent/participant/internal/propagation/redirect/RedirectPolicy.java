@@ -8,7 +8,7 @@ import io.assent.protocol.wire.HeaderValues;
 import java.net.URI;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
+import java.util.Locale;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -68,7 +68,12 @@ public record RedirectPolicy(Predicate<URI> takesPart) {
     }
 
     static boolean isSameOrigin(URI first, URI second) {
-        return Objects.equals(first.getScheme(), second.getScheme())
-                && Objects.equals(first.getRawAuthority(), second.getRawAuthority());
+        return originOf(first).equals(originOf(second));
+    }
+
+    /** Ignores the case and a default port. A URI finds no host in a name with an underscore. */
+    private static String originOf(URI url) {
+        String origin = (url.getScheme() + "://" + url.getRawAuthority()).toLowerCase(Locale.ROOT);
+        return origin.replaceFirst(origin.startsWith("https:") ? ":443$" : ":80$", "");
     }
 }
