@@ -13,6 +13,8 @@ import io.assent.participant.internal.propagation.RestClientBeans;
 import io.assent.participant.internal.propagation.StreamingRequests;
 import io.assent.participant.internal.propagation.WebClientBeans;
 import io.assent.participant.internal.propagation.WebClientPropagation;
+import io.assent.participant.internal.propagation.redirect.ClientBuilders;
+import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
 import io.assent.participant.internal.propagation.thread.FallbackPropagation;
 import io.assent.participant.internal.propagation.thread.PropagatingCircuitBreaker;
 import io.assent.participant.internal.propagation.thread.ResilientMethods;
@@ -27,6 +29,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.boot.restclient.RestClientCustomizer;
 import org.springframework.boot.restclient.RestTemplateCustomizer;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
@@ -129,6 +132,17 @@ final class PropagationConfiguration {
             registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
             registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC, DispatcherType.ERROR);
             return registration;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(ClientHttpRequestFactoryBuilder.class)
+    static final class Redirects {
+
+        @InfrastructureBean
+        static ClientBuilders assentClientBuilders(ObjectProvider<Propagator> propagator) {
+            return new ClientBuilders(
+                    new RedirectPolicy(uri -> propagator.getObject().mayReceiveContext(uri)));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
+import io.assent.participant.internal.propagation.redirect.UrlConnectionRedirects;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -14,6 +16,7 @@ import org.springframework.http.client.ClientHttpRequestFactory;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.InterceptingClientHttpRequestFactory;
+import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.util.FastByteArrayOutputStream;
 
 /**
@@ -41,7 +44,19 @@ final class StreamingRequestFactory extends InterceptingClientHttpRequestFactory
             OutgoingCall call = own.propagator().start(caller, method.name(), uri, HttpHeaders.EMPTY, null);
             return new DirectRequest(uri, method, direct, call);
         }
-        return super.createRequest(uri, method, direct);
+        return super.createRequest(uri, method, caller.hasContext() ? withRedirectPolicy(direct) : direct);
+    }
+
+    /** An application often creates this kind of factory itself, so no builder bean applies the policy to it. */
+    private ClientHttpRequestFactory withRedirectPolicy(ClientHttpRequestFactory direct) {
+        if (direct instanceof SimpleClientHttpRequestFactory simple) {
+            for (ClientHttpRequestInterceptor interceptor : interceptors) {
+                if (interceptor instanceof PropagationInterceptor own) {
+                    return new UrlConnectionRedirects(simple, new RedirectPolicy(own.propagator()::mayReceiveContext));
+                }
+            }
+        }
+        return direct;
     }
 
     /**

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import io.assent.participant.autoconfigure.InitiatorAutoConfiguration;
-import io.assent.participant.autoconfigure.RedirectsAutoConfiguration;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.saga.SagaContext;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.boot.http.client.autoconfigure.HttpClientAutoConfiguration;
 import org.springframework.boot.http.client.autoconfigure.imperative.ImperativeHttpClientAutoConfiguration;
 import org.springframework.boot.http.client.autoconfigure.reactive.ReactiveHttpClientAutoConfiguration;
@@ -34,8 +34,16 @@ import org.springframework.web.reactive.function.client.WebClient;
 @SystemTest
 class RedirectTest extends InitiatorFixture {
 
-    static final List<String> CLIENTS =
-            List.of("jdk", "http-components", "jetty", "reactor", "reactive jdk", "reactive reactor", "feign");
+    static final List<String> CLIENTS = List.of(
+            "jdk",
+            "http-components",
+            "jetty",
+            "reactor",
+            "reactive jdk",
+            "reactive reactor",
+            "feign",
+            "simple",
+            "own builder");
 
     interface Bank {
         @feign.RequestLine("PUT")
@@ -43,17 +51,20 @@ class RedirectTest extends InitiatorFixture {
     }
 
     private void with(String client, String hosts, BiConsumer<DistributedTransactionTemplate, Supplier<String>> test) {
-        String library = client.equals("feign") ? "jdk" : client.replace("reactive ", "");
-        new ApplicationContextRunner()
-                .withConfiguration(AutoConfigurations.of(
+        String library = client.matches("feign|own builder") ? "jdk" : client.replace("reactive ", "");
+        ApplicationContextRunner runner = new ApplicationContextRunner();
+        if (client.equals("own builder")) {
+            runner = runner.withBean(
+                    ClientHttpRequestFactoryBuilder.class, ClientHttpRequestFactoryBuilder::httpComponents);
+        }
+        runner.withConfiguration(AutoConfigurations.of(
                         HttpClientAutoConfiguration.class,
                         ImperativeHttpClientAutoConfiguration.class,
                         ReactiveHttpClientAutoConfiguration.class,
                         HttpMessageConvertersAutoConfiguration.class,
                         RestClientAutoConfiguration.class,
                         WebClientAutoConfiguration.class,
-                        InitiatorAutoConfiguration.class,
-                        RedirectsAutoConfiguration.class))
+                        InitiatorAutoConfiguration.class))
                 .withPropertyValues(
                         "assent.initiator.connect-timeout=60s",
                         "assent.initiator.request-timeout=60s",
@@ -77,10 +88,10 @@ class RedirectTest extends InitiatorFixture {
                     .target(Bank.class, url)
                     .take("order");
         }
-        if (client.equals("jetty")) { // It cannot repeat a body that Spring has streamed.
+        if (client.matches("jetty|simple")) { // These follow no redirect of a request with a body.
             return context.getBean(RestClient.Builder.class)
                     .build()
-                    .delete()
+                    .get()
                     .uri(url)
                     .retrieve()
                     .body(String.class);
@@ -132,8 +143,10 @@ class RedirectTest extends InitiatorFixture {
             }
             assertThat(bankA.calls().getLast().containsHeader(SagaContext.HEADER))
                     .isTrue();
-            assertThat(sdkHeadersAtTarget()).containsExactly("Assent-Call");
-            assertThat(bankB.calls().getLast().getHeader("Assent-Call")).isEqualTo("unpropagated");
+            assertThat(sdkHeadersAtTarget()).isSubsetOf("Assent-Call");
+            assertThat(bankB.calls().getLast().getHeader("Assent-Call"))
+                    .as("a saga marks only a request that can write")
+                    .isEqualTo(client.matches("jetty|simple") ? null : "unpropagated");
         });
     }
 

@@ -13,11 +13,23 @@ import org.apache.hc.core5.http.HttpRequest;
 import org.apache.hc.core5.http.HttpRequestInterceptor;
 import org.apache.hc.core5.http.protocol.HttpContext;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.http.client.HttpComponentsClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.reactive.HttpComponentsClientHttpConnectorBuilder;
 
 /** Applies the {@link RedirectPolicy} to Apache HttpClient, which runs its request interceptors for each hop. */
-public record ApacheRedirects(RedirectPolicy policy) implements HttpRequestInterceptor {
+record ApacheRedirects(RedirectPolicy policy) implements HttpRequestInterceptor {
 
     private static final String FIRST = ApacheRedirects.class.getName();
+
+    static HttpComponentsClientHttpRequestFactoryBuilder addTo(
+            HttpComponentsClientHttpRequestFactoryBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(http -> http.addRequestInterceptorFirst(new ApacheRedirects(policy)));
+    }
+
+    static HttpComponentsClientHttpConnectorBuilder addTo(
+            HttpComponentsClientHttpConnectorBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(http -> http.addRequestInterceptorFirst(new ApacheRedirects(policy)));
+    }
 
     @Override
     public void process(HttpRequest request, @Nullable EntityDetails entity, HttpContext context) {

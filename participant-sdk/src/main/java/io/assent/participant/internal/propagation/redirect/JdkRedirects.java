@@ -22,6 +22,8 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.ConfigurablePropertyAccessor;
 import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.boot.http.client.JdkClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.reactive.JdkClientHttpConnectorBuilder;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -30,7 +32,7 @@ import org.springframework.util.function.SingletonSupplier;
  * and follows them itself. All other requests use the original. Spring calls only {@link #sendAsync(HttpRequest,
  * BodyHandler)}.
  */
-public final class JdkRedirects extends HttpClient {
+final class JdkRedirects extends HttpClient {
 
     private static final String FIELD = "httpClient";
 
@@ -51,13 +53,16 @@ public final class JdkRedirects extends HttpClient {
         this.policy = policy;
     }
 
-    /** Notes the builder of the client that this thread passes to {@link #addTo} next. */
-    public static void onBuilder(Builder builder) {
-        BUILDER.set(builder);
+    static JdkClientHttpRequestFactoryBuilder addTo(JdkClientHttpRequestFactoryBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(BUILDER::set).withCustomizer(owner -> decorate(owner, policy));
+    }
+
+    static JdkClientHttpConnectorBuilder addTo(JdkClientHttpConnectorBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(BUILDER::set).withCustomizer(owner -> decorate(owner, policy));
     }
 
     /** Decorates the client of a request factory or a connector, which has no setter for it. */
-    public static void addTo(Object owner, RedirectPolicy policy) {
+    private static void decorate(Object owner, RedirectPolicy policy) {
         Builder builder = Objects.requireNonNull(BUILDER.get());
         BUILDER.remove();
         ConfigurablePropertyAccessor fields = PropertyAccessorFactory.forDirectFieldAccess(owner);

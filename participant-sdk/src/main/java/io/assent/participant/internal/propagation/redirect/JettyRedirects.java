@@ -6,13 +6,24 @@ import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.transport.HttpConversation;
 import org.eclipse.jetty.client.transport.HttpRequest;
+import org.springframework.boot.http.client.JettyClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.reactive.JettyClientHttpConnectorBuilder;
 
 /** Applies the {@link RedirectPolicy} to Jetty's client, which begins each hop as a request of one conversation. */
-public record JettyRedirects(RedirectPolicy policy) {
+record JettyRedirects(RedirectPolicy policy) {
 
     private static final String FIRST = JettyRedirects.class.getName();
 
-    public void addTo(HttpClient client) {
+    static JettyClientHttpRequestFactoryBuilder addTo(
+            JettyClientHttpRequestFactoryBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(new JettyRedirects(policy)::listenTo);
+    }
+
+    static JettyClientHttpConnectorBuilder addTo(JettyClientHttpConnectorBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(new JettyRedirects(policy)::listenTo);
+    }
+
+    private void listenTo(HttpClient client) {
         client.getRequestListeners().addBeginListener(this::onBegin);
     }
 

@@ -8,6 +8,8 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import java.net.URI;
 import java.util.Objects;
+import org.springframework.boot.http.client.ReactorClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.reactive.ReactorClientHttpConnectorBuilder;
 import org.springframework.web.util.UriComponentsBuilder;
 import reactor.netty.http.client.HttpClient;
 
@@ -15,7 +17,7 @@ import reactor.netty.http.client.HttpClient;
  * Applies the {@link RedirectPolicy} to Reactor Netty. Spring adds the headers to each hop after that client's own
  * callbacks have run, so a channel handler changes them as the request is written.
  */
-public final class ReactorRedirects extends ChannelOutboundHandlerAdapter {
+final class ReactorRedirects extends ChannelOutboundHandlerAdapter {
 
     private final RedirectPolicy policy;
     private final String first;
@@ -27,7 +29,16 @@ public final class ReactorRedirects extends ChannelOutboundHandlerAdapter {
         this.target = target;
     }
 
-    public static HttpClient addTo(HttpClient client, RedirectPolicy policy) {
+    static ReactorClientHttpRequestFactoryBuilder addTo(
+            ReactorClientHttpRequestFactoryBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(http -> withHandler(http, policy));
+    }
+
+    static ReactorClientHttpConnectorBuilder addTo(ReactorClientHttpConnectorBuilder builder, RedirectPolicy policy) {
+        return builder.withHttpClientCustomizer(http -> withHandler(http, policy));
+    }
+
+    private static HttpClient withHandler(HttpClient client, RedirectPolicy policy) {
         return client.doOnRequest((request, connection) -> {
             String[] earlier = request.redirectedFrom();
             if (earlier.length > 0) {

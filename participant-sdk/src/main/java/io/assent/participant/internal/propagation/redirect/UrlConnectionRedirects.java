@@ -1,0 +1,86 @@
+package io.assent.participant.internal.propagation.redirect;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.client.AbstractClientHttpRequest;
+import org.springframework.http.client.ClientHttpRequest;
+import org.springframework.http.client.ClientHttpRequestFactory;
+import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.http.client.SimpleClientHttpRequestFactory;
+
+/**
+ * Applies the {@link RedirectPolicy} to a {@link SimpleClientHttpRequestFactory}, which follows the redirects of a GET
+ * request. Its connection has no hook, so this decorator follows them instead.
+ */
+public record UrlConnectionRedirects(SimpleClientHttpRequestFactory factory, RedirectPolicy policy)
+        implements ClientHttpRequestFactory {
+
+    /** The default of {@code HttpURLConnection}. */
+    private static final int MAX_REDIRECTS = 20;
+
+    @Override
+    public ClientHttpRequest createRequest(URI uri, HttpMethod method) throws IOException {
+        return method.equals(HttpMethod.GET) ? new Get(this, uri) : factory.createRequest(uri, method);
+    }
+
+    private ClientHttpResponse follow(Hop hop) throws IOException {
+        ClientHttpRequest request = factory.createRequest(hop.uri(), HttpMethod.GET);
+        hop.headers().forEach((name, values) -> request.getHeaders().addAll(name, List.copyOf(values)));
+        HttpURLConnection connection = (HttpURLConnection) Objects.requireNonNull(
+                PropertyAccessorFactory.forDirectFieldAccess(request).getPropertyValue("connection"));
+        boolean follows = connection.getInstanceFollowRedirects() && hop.redirects() < MAX_REDIRECTS;
+        connection.setInstanceFollowRedirects(false);
+        ClientHttpResponse response = request.execute();
+        String location = response.getHeaders().getFirst(HttpHeaders.LOCATION);
+        Hop next = follows ? hop.next(response.getStatusCode().value(), location, policy) : null;
+        if (next == null) {
+            return response;
+        }
+        response.close();
+        return follow(next);
+    }
+
+    private static final class Get extends AbstractClientHttpRequest {
+
+        private final UrlConnectionRedirects redirects;
+        private final URI uri;
+
+        Get(UrlConnectionRedirects redirects, URI uri) {
+            this.redirects = redirects;
+            this.uri = uri;
+        }
+
+        @Override
+        public HttpMethod getMethod() {
+            return HttpMethod.GET;
+        }
+
+        @Override
+        public URI getURI() {
+            return uri;
+        }
+
+        /** The connection sends no body with this method. */
+        @Override
+        protected OutputStream getBodyInternal(HttpHeaders headers) {
+            return OutputStream.nullOutputStream();
+        }
+
+        @Override
+        protected ClientHttpResponse executeInternal(HttpHeaders headers) throws IOException {
+            Map<String, Collection<String>> values = new HashMap<>();
+            headers.forEach(values::put);
+            return redirects.follow(Hop.first(uri, HttpMethod.GET.name(), values));
+        }
+    }
+}
