@@ -176,10 +176,10 @@ class ControllerStepTest extends HotelFixture {
         Desk desk = service.getBean(Desk.class);
         Lra saga = startSaga();
 
-        in(saga, () -> desk.lockSafe(new Desk.Safe("ada", "4711")));
+        in(saga, () -> desk.lockSafe(new Desk.Safe("ursula", "4711")));
 
         assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
-                .doesNotContain("code", "ada");
+                .doesNotContain("code", "ursula");
         assertFails("with a different argument", () -> in(saga, () -> desk.lockSafe(new Desk.Safe("bob", "4711"))));
         sagas.cancel(saga.url);
         assertThat(steps.compensated()).containsExactly("safe 4");
