@@ -47,9 +47,13 @@ final class StreamingRequestFactory extends InterceptingClientHttpRequestFactory
         return super.createRequest(uri, method, caller.hasContext() ? withRedirectPolicy(direct) : direct);
     }
 
-    /** An application often creates this kind of factory itself, so no builder bean applies the policy to it. */
+    /**
+     * An application often creates this kind of factory itself, so no builder bean applies the policy to it. Its own
+     * subclass is left alone, because that could add credentials to each hop.
+     */
     private ClientHttpRequestFactory withRedirectPolicy(ClientHttpRequestFactory direct) {
-        if (direct instanceof SimpleClientHttpRequestFactory simple) {
+        if (direct instanceof SimpleClientHttpRequestFactory simple
+                && direct.getClass().getName().startsWith("org.springframework.")) {
             for (ClientHttpRequestInterceptor interceptor : interceptors) {
                 if (interceptor instanceof PropagationInterceptor own) {
                     return new UrlConnectionRedirects(simple, new RedirectPolicy(own.propagator()::mayReceiveContext));

@@ -8,6 +8,8 @@ import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import io.assent.participant.autoconfigure.InitiatorAutoConfiguration;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import io.assent.participant.internal.propagation.redirect.ClientBuilders;
+import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.Headers;
@@ -168,6 +170,15 @@ class RedirectTest extends InitiatorFixture {
                 .isInstanceOf(feign.FeignException.Conflict.class);
 
         assertThat(bankB.calls()).isNotEmpty().noneMatch(call -> call.containsHeader("Authorization"));
+    }
+
+    @Test
+    void builderThatIsDerivedFromAnotherBeanStillBuilds() {
+        ClientBuilders beans = new ClientBuilders(new RedirectPolicy(_ -> false));
+        Object base = beans.postProcessAfterInitialization(ClientHttpRequestFactoryBuilder.jdk(), "base");
+        Object derived = beans.postProcessAfterInitialization(base, "derived");
+
+        assertThat(((ClientHttpRequestFactoryBuilder<?>) derived).build()).isNotNull();
     }
 
     @ParameterizedTest

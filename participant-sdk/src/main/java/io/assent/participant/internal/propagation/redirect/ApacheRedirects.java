@@ -17,7 +17,7 @@ import org.springframework.boot.http.client.HttpComponentsClientHttpRequestFacto
 import org.springframework.boot.http.client.reactive.HttpComponentsClientHttpConnectorBuilder;
 
 /** Applies the {@link RedirectPolicy} to Apache HttpClient, which runs its request interceptors for each hop. */
-record ApacheRedirects(RedirectPolicy policy) implements HttpRequestInterceptor {
+public record ApacheRedirects(RedirectPolicy policy) implements HttpRequestInterceptor {
 
     private static final String FIRST = ApacheRedirects.class.getName();
 

@@ -8,8 +8,9 @@ import java.net.URI;
 import java.util.function.Function;
 
 /**
- * Applies the {@link RedirectPolicy} to Feign. Each of its clients can be told not to follow the redirects of one
- * request, so this decorator follows them for a request in a transaction or saga.
+ * Applies the {@link RedirectPolicy} to Feign. Its clients can be told not to follow the redirects of one request, so
+ * this decorator follows them for a request in a transaction or saga. It leaves out Apache's client, which has its own
+ * settings and {@link ApacheRedirects}, and a client of the application.
  *
  * @param withoutBalancer sends a redirected request, whose host a load balancer would take for a service name
  * @param uriOf parses the URL of a request
@@ -22,7 +23,11 @@ public record FeignRedirects(Client client, Client withoutBalancer, Function<Req
 
     @Override
     public Response execute(Request request, Request.Options options) throws IOException {
-        if (!options.isFollowRedirects() || !RedirectPolicy.hasContext(name -> Hop.firstOf(request.headers(), name))) {
+        String type = withoutBalancer.getClass().getName();
+        boolean optionsDecide = type.startsWith("feign.") && !type.contains("Apache");
+        if (!optionsDecide
+                || !options.isFollowRedirects()
+                || !RedirectPolicy.hasContext(name -> Hop.firstOf(request.headers(), name))) {
             return client.execute(request, options);
         }
         Request.Options direct = new Request.Options(
@@ -36,7 +41,10 @@ public record FeignRedirects(Client client, Client withoutBalancer, Function<Req
         Request sent = response.request();
         Hop hop = Hop.first(uriOf.apply(sent), sent.httpMethod().name(), sent.headers());
         while (hop.redirects() < MAX_REDIRECTS) {
-            Hop next = hop.next(response.status(), Hop.firstOf(response.headers(), "Location"), policy);
+            String location = Hop.firstOf(response.headers(), "Location");
+            Hop next = withoutBalancer.getClass().getPackageName().equals("feign")
+                    ? hop.nextOfUrlConnection(response.status(), location, policy)
+                    : hop.next(response.status(), location, policy);
             if (next == null) {
                 break;
             }
@@ -50,21 +58,10 @@ public record FeignRedirects(Client client, Client withoutBalancer, Function<Req
                 : response.toBuilder().request(sent).build();
     }
 
-    /** Keeps the service's name if a decorator hides the load balancer, which would not find the instance's address. */
-    private String urlOf(Hop hop, Request first) {
-        if (!client.equals(withoutBalancer) || !RedirectPolicy.isSameOrigin(hop.first(), hop.uri())) {
-            return hop.uri().toString();
-        }
-        URI named = uriOf.apply(first);
-        String query = hop.uri().getRawQuery();
-        return named.getScheme() + "://" + named.getRawAuthority() + hop.uri().getRawPath()
-                + (query == null ? "" : "?" + query);
-    }
-
-    private Request requestFor(Hop hop, Request first) {
+    private static Request requestFor(Hop hop, Request first) {
         return Request.create(
                 Request.HttpMethod.valueOf(hop.method()),
-                urlOf(hop, first),
+                hop.uri().toString(),
                 hop.headers(),
                 hop.hasBody() ? first.body() : null,
                 first.charset(),

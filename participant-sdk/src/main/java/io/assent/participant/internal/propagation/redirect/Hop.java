@@ -23,6 +23,7 @@ record Hop(URI first, URI uri, String method, Map<String, Collection<String>> he
     private static final Set<Integer> STATUSES = Set.of(301, 302, 303, 307, 308);
     private static final Pattern UNENCODED = Pattern.compile("[ \"<>^`{|}]");
     private static final int SEE_OTHER = 303;
+    private static final int PERMANENT_REDIRECT = 308;
     private static final List<String> OF_ONE_ORIGIN = List.of("Authorization", "Cookie", "Host", "Origin", "Referer");
     private static final List<String> OF_THE_BODY = List.of("Content-Length", "Content-Type", "Transfer-Encoding");
 
@@ -71,6 +72,13 @@ record Hop(URI first, URI uri, String method, Map<String, Collection<String>> he
                         kept::remove,
                         (name, value) -> kept.put(name, List.of(value))));
         return new Hop(first, target, nextMethod, kept, redirects + 1, hasBody && !becomesGet);
+    }
+
+    /** Like {@link #next}, for {@code HttpURLConnection}, which follows neither status 308 nor a change of the scheme. */
+    @Nullable
+    Hop nextOfUrlConnection(int status, @Nullable String location, RedirectPolicy policy) {
+        Hop next = status == PERMANENT_REDIRECT ? null : next(status, location, policy);
+        return next != null && uri.getScheme().equalsIgnoreCase(next.uri().getScheme()) ? next : null;
     }
 
     /** Accepts the characters that servers leave unencoded, and keeps the path for a location that is only a query. */

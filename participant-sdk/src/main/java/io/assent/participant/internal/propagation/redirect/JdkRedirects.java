@@ -12,7 +12,6 @@ import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.PushPromiseHandler;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -63,7 +62,10 @@ final class JdkRedirects extends HttpClient {
 
     /** Decorates the client of a request factory or a connector, which has no setter for it. */
     private static void decorate(Object owner, RedirectPolicy policy) {
-        Builder builder = Objects.requireNonNull(BUILDER.get());
+        Builder builder = BUILDER.get();
+        if (builder == null) {
+            return; // A builder bean that is derived from another has both beans' customizers.
+        }
         BUILDER.remove();
         ConfigurablePropertyAccessor fields = PropertyAccessorFactory.forDirectFieldAccess(owner);
         if (fields.getPropertyValue(FIELD) instanceof HttpClient client && client.followRedirects() != Redirect.NEVER) {

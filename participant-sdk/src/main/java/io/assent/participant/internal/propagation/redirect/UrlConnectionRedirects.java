@@ -36,13 +36,16 @@ public record UrlConnectionRedirects(SimpleClientHttpRequestFactory factory, Red
     private ClientHttpResponse follow(Hop hop) throws IOException {
         ClientHttpRequest request = factory.createRequest(hop.uri(), HttpMethod.GET);
         hop.headers().forEach((name, values) -> request.getHeaders().addAll(name, List.copyOf(values)));
+        if (hop.redirects() == 0 && !RedirectPolicy.hasContext(request.getHeaders()::getFirst)) {
+            return request.execute();
+        }
         HttpURLConnection connection = (HttpURLConnection) Objects.requireNonNull(
                 PropertyAccessorFactory.forDirectFieldAccess(request).getPropertyValue("connection"));
         boolean follows = connection.getInstanceFollowRedirects() && hop.redirects() < MAX_REDIRECTS;
         connection.setInstanceFollowRedirects(false);
         ClientHttpResponse response = request.execute();
         String location = response.getHeaders().getFirst(HttpHeaders.LOCATION);
-        Hop next = follows ? hop.next(response.getStatusCode().value(), location, policy) : null;
+        Hop next = follows ? hop.nextOfUrlConnection(response.getStatusCode().value(), location, policy) : null;
         if (next == null) {
             return response;
         }

@@ -37,6 +37,15 @@ class HopTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"302, /moved, true", "308, /moved, false", "302, https://stock/moved, false"})
+    void urlConnectionFollowsNeither308NorAChangeOfTheScheme(int status, String location, boolean followed) {
+        Hop first = Hop.first(URI.create("http://stock/items"), "GET", Map.of());
+
+        assertThat(first.nextOfUrlConnection(status, location, new RedirectPolicy(_ -> true)) != null)
+                .isEqualTo(followed);
+    }
+
+    @ParameterizedTest
     @CsvSource({"301, GET", "302, GET", "303, GET", "307, POST", "308, POST"})
     void bodyIsRepeatedOnlyIfTheMethodStays(int status, String method) {
         Hop hop = next(status, "/moved");
