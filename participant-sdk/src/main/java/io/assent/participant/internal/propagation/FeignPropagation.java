@@ -54,8 +54,8 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
     public Client enrich(Client client) {
         Client delegate = LOAD_BALANCER_PRESENT ? LoadBalancers.delegateOf(client) : client;
         RedirectPolicy redirects = new RedirectPolicy(propagator::mayReceiveContext);
-        Client balanced = new FeignRedirects(client, delegate, FeignPropagation::uriOf, redirects);
-        Client withoutBalancer = new FeignRedirects(delegate, delegate, FeignPropagation::uriOf, redirects);
+        Client balanced = FeignRedirects.decorate(client, delegate, FeignPropagation::uriOf, redirects);
+        Client withoutBalancer = FeignRedirects.decorate(delegate, delegate, FeignPropagation::uriOf, redirects);
         return (request, options) -> {
             try (OutgoingCall call = propagator.start(
                     Caller.current(),

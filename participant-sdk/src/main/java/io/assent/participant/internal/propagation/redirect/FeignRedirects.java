@@ -18,16 +18,17 @@ import java.util.function.Function;
 public record FeignRedirects(Client client, Client withoutBalancer, Function<Request, URI> uriOf, RedirectPolicy policy)
         implements Client {
 
-    /** The default of {@code HttpURLConnection}. */
-    private static final int MAX_REDIRECTS = 20;
+    /** Returns the decorated client, or the client itself if a request's options do not decide about its redirects. */
+    public static Client decorate(
+            Client client, Client withoutBalancer, Function<Request, URI> uriOf, RedirectPolicy policy) {
+        String type = withoutBalancer.getClass().getName();
+        boolean optionsDecide = type.startsWith("feign.") && !type.contains("Apache");
+        return optionsDecide ? new FeignRedirects(client, withoutBalancer, uriOf, policy) : client;
+    }
 
     @Override
     public Response execute(Request request, Request.Options options) throws IOException {
-        String type = withoutBalancer.getClass().getName();
-        boolean optionsDecide = type.startsWith("feign.") && !type.contains("Apache");
-        if (!optionsDecide
-                || !options.isFollowRedirects()
-                || !RedirectPolicy.hasContext(name -> Hop.firstOf(request.headers(), name))) {
+        if (!options.isFollowRedirects() || !RedirectPolicy.hasContext(name -> Hop.firstOf(request.headers(), name))) {
             return client.execute(request, options);
         }
         Request.Options direct = new Request.Options(
@@ -40,7 +41,7 @@ public record FeignRedirects(Client client, Client withoutBalancer, Function<Req
         // The request of the response has the address that a load balancer has chosen.
         Request sent = response.request();
         Hop hop = Hop.first(uriOf.apply(sent), sent.httpMethod().name(), sent.headers());
-        while (hop.redirects() < MAX_REDIRECTS) {
+        while (hop.redirects() < Hop.MAX_REDIRECTS) {
             String location = Hop.firstOf(response.headers(), "Location");
             Hop next = withoutBalancer.getClass().getPackageName().equals("feign")
                     ? hop.nextOfUrlConnection(response.status(), location, policy)

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 record Hop(URI first, URI uri, String method, Map<String, Collection<String>> headers, int redirects, boolean hasBody) {
 
+    /** The default of {@code HttpURLConnection}. */
+    static final int MAX_REDIRECTS = 20;
+
     private static final Set<Integer> STATUSES = Set.of(301, 302, 303, 307, 308);
     private static final Pattern UNENCODED = Pattern.compile("[ \"<>^`{|}]");
     private static final int SEE_OTHER = 303;

@@ -25,9 +25,6 @@ import org.springframework.http.client.SimpleClientHttpRequestFactory;
 public record UrlConnectionRedirects(SimpleClientHttpRequestFactory factory, RedirectPolicy policy)
         implements ClientHttpRequestFactory {
 
-    /** The default of {@code HttpURLConnection}. */
-    private static final int MAX_REDIRECTS = 20;
-
     @Override
     public ClientHttpRequest createRequest(URI uri, HttpMethod method) throws IOException {
         return method.equals(HttpMethod.GET) ? new Get(this, uri) : factory.createRequest(uri, method);
@@ -41,7 +38,7 @@ public record UrlConnectionRedirects(SimpleClientHttpRequestFactory factory, Red
         }
         HttpURLConnection connection = (HttpURLConnection) Objects.requireNonNull(
                 PropertyAccessorFactory.forDirectFieldAccess(request).getPropertyValue("connection"));
-        boolean follows = connection.getInstanceFollowRedirects() && hop.redirects() < MAX_REDIRECTS;
+        boolean follows = connection.getInstanceFollowRedirects() && hop.redirects() < Hop.MAX_REDIRECTS;
         connection.setInstanceFollowRedirects(false);
         ClientHttpResponse response = request.execute();
         String location = response.getHeaders().getFirst(HttpHeaders.LOCATION);
