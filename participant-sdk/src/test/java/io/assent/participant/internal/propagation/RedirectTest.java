@@ -29,6 +29,7 @@ import org.springframework.boot.restclient.autoconfigure.RestClientAutoConfigura
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.webclient.autoconfigure.WebClientAutoConfiguration;
 import org.springframework.context.ApplicationContext;
+import org.springframework.http.HttpMethod;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 
@@ -93,7 +94,7 @@ class RedirectTest extends InitiatorFixture {
         if (client.matches("jetty|simple")) { // These follow no redirect of a request with a body.
             return context.getBean(RestClient.Builder.class)
                     .build()
-                    .get()
+                    .method(client.equals("jetty") ? HttpMethod.DELETE : HttpMethod.GET)
                     .uri(url)
                     .retrieve()
                     .body(String.class);
@@ -148,7 +149,7 @@ class RedirectTest extends InitiatorFixture {
             assertThat(sdkHeadersAtTarget()).isSubsetOf("Assent-Call");
             assertThat(bankB.calls().getLast().getHeader("Assent-Call"))
                     .as("a saga marks only a request that can write")
-                    .isEqualTo(client.matches("jetty|simple") ? null : "unpropagated");
+                    .isEqualTo(client.equals("simple") ? null : "unpropagated");
         });
     }
 
