@@ -32,6 +32,7 @@ public final class ApiPaths {
     public static final String SIGNING_KEYS = "/v1/keys";
     public static final String WAITS = "/v1/waits";
     public static final String ACTIONS = "/v1/actions";
+    public static final String RESUMPTIONS = "/v1/resumptions";
 
     // Monitoring
 
