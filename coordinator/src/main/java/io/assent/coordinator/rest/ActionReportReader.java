@@ -65,8 +65,8 @@ final class ActionReportReader {
             return Optional.empty();
         }
         Optional<TransactionId> transaction = errors.transactionId(entry.transaction(), path + ".transaction");
-        String id = readName(entry.id(), MAX_ID_LENGTH, path + ".id");
-        String handler = readName(entry.handler(), MAX_HANDLER_LENGTH, path + ".handler");
+        String id = errors.requiredText(entry.id(), MAX_ID_LENGTH, path + ".id");
+        String handler = errors.requiredText(entry.handler(), MAX_HANDLER_LENGTH, path + ".handler");
         errors.require(entry.step() != null, path + ".step", "is missing");
         ActionReport.Step step = errors.constant(entry.step(), ActionReport.Step.values(), path + ".step");
         long attempts = readNumber(entry.attempts(), 0, path + ".attempts");
@@ -78,13 +78,6 @@ final class ActionReportReader {
         boolean failed = Objects.requireNonNullElse(entry.failed(), false);
         return Optional.of(new ActionsView.Action(
                 transaction.get().toString(), id, handler, step.name(), attempts, failed, age, entry.lastError()));
-    }
-
-    private String readName(@Nullable String text, int maxLength, String field) {
-        String name = Objects.requireNonNullElse(text, "");
-        errors.require(!name.isEmpty(), field, "is missing");
-        errors.requireLength(name, maxLength, field);
-        return name;
     }
 
     /** Reads a number whose default is its minimum. */

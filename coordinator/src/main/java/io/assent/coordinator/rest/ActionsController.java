@@ -2,7 +2,6 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.security.Caller;
-import io.assent.protocol.api.ActionReceiptView;
 import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.ActionsView;
 import io.assent.protocol.wire.ApiPaths;
@@ -18,7 +17,8 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class ActionsController {
 
-    private final ActionReportTable table = new ActionReportTable();
+    private final ReportTable<ActionsView.Report> table =
+            new ReportTable<>("troubled actions", ActionsController::copy);
     private final ReportRouting routing;
     private final SteadyClock clock;
 
@@ -31,14 +31,22 @@ final class ActionsController {
     ResponseEntity<?> report(@RequestBody(required = false) @Nullable ActionReport body, HttpServletRequest request) {
         ActionsView.Report report = ActionReportReader.read(body);
         Caller.of(request).requireToSpeakFor(report.participant());
-        return routing.atLeader(request, () -> {
-            table.replace(report, clock.millis());
-            return new ActionReceiptView(ActionReportTable.RETENTION.toMillis());
-        });
+        return routing.atLeader(
+                request,
+                () -> table.replace(report.participant(), report.total() == 0 ? null : report, clock.millis()));
     }
 
     @GetMapping(ApiPaths.ACTIONS)
     ResponseEntity<?> list(HttpServletRequest request) {
-        return routing.atLeader(request, () -> table.view(clock.millis()));
+        return routing.atLeader(request, () -> new ActionsView(table.list(clock.millis())));
+    }
+
+    private static ActionsView.Report copy(ActionsView.Report report, long ageMillis, int limit) {
+        return new ActionsView.Report(
+                report.participant(),
+                ageMillis,
+                report.total(),
+                report.failed(),
+                report.actions().stream().limit(limit).toList());
     }
 }

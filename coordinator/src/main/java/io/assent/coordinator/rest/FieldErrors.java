@@ -55,6 +55,14 @@ public final class FieldErrors {
         }
     }
 
+    /** Returns a text, and records an error if it is missing, is empty or has more than {@code max} code points. */
+    public String requiredText(@Nullable String text, int max, String field) {
+        String value = Objects.requireNonNullElse(text, "");
+        require(!value.isEmpty(), field, "is missing");
+        requireLength(value, max, field);
+        return value;
+    }
+
     /** Records an error if the duration is outside the given inclusive range. */
     void requireBetween(Duration duration, Duration min, Duration max, String field) {
         if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
