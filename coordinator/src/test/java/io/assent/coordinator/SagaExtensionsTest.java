@@ -180,6 +180,22 @@ class SagaExtensionsTest extends SagaNodeFixture {
         assertThat(cancellations("TIMEOUT")).isOne();
     }
 
+    @Test
+    void statusHasAReasonOnlyForATopLevelSagaThatAnOperatorHasCancelled() {
+        String stopped = lra.start("");
+        String nested = lra.nest(stopped);
+        String claimed = lra.start("");
+        assertThat(lra.status(stopped).expect(200).header("Assent-Reason")).isEmpty();
+
+        api.post(Lra.viewPathOf(stopped) + "/cancel", "{'by':'anna','reason':'Lost'}")
+                .expect(200);
+        cancel(claimed, "operator");
+
+        assertThat(lra.status(stopped).expect(200).header("Assent-Reason")).hasValue("operator");
+        assertThat(lra.status(nested).expect(200).header("Assent-Reason")).isEmpty();
+        assertThat(lra.status(claimed).expect(200).header("Assent-Reason")).isEmpty();
+    }
+
     private void cancel(String saga, String reason) {
         api.put(Lra.pathOf(saga) + "/cancel", "", "Assent-Reason", reason).expect(200);
     }

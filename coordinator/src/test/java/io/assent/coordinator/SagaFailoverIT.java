@@ -47,6 +47,7 @@ class SagaFailoverIT {
                     .isEqualTo("Cancelling");
             assertThat(lra.api().get(Lra.BASE + "/recovery").body().findValuesAsString("lraId"))
                     .containsExactly(cancelled);
+            assertStatusNamesAnOperatorsCancellation(lra);
             String limited = lra.start("TimeLimit=1000");
 
             nodes.stop(leader);
@@ -67,8 +68,16 @@ class SagaFailoverIT {
                                 .expect(200)
                                 .body()
                                 .path("sagas"))
-                        .hasSize(3);
+                        .hasSize(4);
             }
         }
+    }
+
+    private static void assertStatusNamesAnOperatorsCancellation(Lra follower) {
+        String saga = follower.start("");
+        follower.api()
+                .post(Lra.viewPathOf(saga) + "/cancel", "{'by':'anna','reason':'Lost'}")
+                .expect(200);
+        assertThat(follower.status(saga).expect(200).header(LraHeaders.REASON)).hasValue("operator");
     }
 }

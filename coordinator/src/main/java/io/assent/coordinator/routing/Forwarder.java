@@ -56,7 +56,8 @@ public final class Forwarder implements DisposableBean {
             Headers.STALENESS,
             LraHeaders.CONTEXT,
             LraHeaders.RECOVERY,
-            LraHeaders.PARTICIPANT_DATA);
+            LraHeaders.PARTICIPANT_DATA,
+            LraHeaders.REASON);
 
     /** The size limit of a response. The largest are pages of search results. Backups are never forwarded. */
     static final long MAX_RESPONSE_BYTES = 16L * 1024 * 1024;

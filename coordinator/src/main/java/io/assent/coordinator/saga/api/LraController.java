@@ -227,12 +227,17 @@ final class LraController {
                     // A held saga may have ended after the backup, so it must not be reported as active.
                     return saga.isHeld(leader.incarnation())
                             ? LraResponses.rejected(SagaRejection.HELD, saga, scope)
-                            : LraResponses.value(
-                                    ResponseEntity.ok(),
-                                    "status",
-                                    saga.status(scope).wireName(),
-                                    request);
+                            : statusOf(saga, scope, request);
                 });
+    }
+
+    /** Names an operator's cancellation, so that a service does not start the saga again. */
+    private static ResponseEntity<?> statusOf(Saga saga, int scope, HttpServletRequest request) {
+        ResponseEntity.BodyBuilder response = ResponseEntity.ok();
+        saga.cancelReason()
+                .filter(reason -> scope == Scope.ROOT && reason.cause() == CancelReason.Cause.OPERATOR)
+                .ifPresent(_ -> response.header(LraHeaders.REASON, LraHeaders.REASON_OPERATOR));
+        return LraResponses.value(response, "status", saga.status(scope).wireName(), request);
     }
 
     @PutMapping(LraPaths.CLOSE)

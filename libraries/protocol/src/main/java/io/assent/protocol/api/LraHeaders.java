@@ -27,8 +27,14 @@ public final class LraHeaders {
     /** Assent's extension for close, cancel and status requests: an initiator's token, and the receipts that it knows. */
     public static final String RECEIPTS = "Assent-Receipts";
 
-    /** Assent's extension for cancel requests: a cause, optionally followed by a space and percent-encoded text. */
+    /**
+     * Assent's extension for cancel requests: a cause, optionally followed by a space and percent-encoded text. In the
+     * response to a status request, its only value is {@link #REASON_OPERATOR}.
+     */
     public static final String REASON = "Assent-Reason";
+
+    /** The value of {@link #REASON} in the status of a top-level saga that an operator has cancelled. */
+    public static final String REASON_OPERATOR = "operator";
 
     /** Assent's extension for the response to a callback: {@code done} if it has succeeded, or else {@code failed}. */
     public static final String CALLBACK = "Assent-Callback";
