@@ -1985,6 +1985,250 @@ paths:
         invalid-request: "The ID is malformed, or a field is missing or invalid."
         saga-not-found: The cluster does not have the saga.
         saga-conflict: The saga has been closed.
+  /v1/resumptions:
+    get:
+      tags:
+      - participants
+      summary: List sagas that wait to be resumed
+      description: "Returns the latest report of each participant. A new leader of\
+        \ group 0 lacks a report until the participant repeats it. The response lists\
+        \ at most 1,000 sagas, and each report has an equal share of that limit."
+      operationId: getResumptions
+      responses:
+        "200":
+          description: The reports.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ResumptionsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        no-quorum: Group 0 has no leader.
+    post:
+      tags:
+      - participants
+      summary: Report sagas that wait to be resumed
+      description: "Reports the sagas that a participant is to resume by itself, including\
+        \ those that it cannot resume. A report affects no saga. It replaces the participant's\
+        \ previous one, and the leader of group 0 keeps it in memory for 10 minutes.\
+        \ Repeat it about every 12 seconds while there are such sagas, and send one\
+        \ with only `participant` afterwards. An `id` can also be the last segment\
+        \ of the saga's URL, whose secret the coordinator discards. A negative `dueInMillis`\
+        \ counts as 0."
+      operationId: reportResumptions
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/ResumptionReport"
+            example:
+              participant: shop
+              sagas:
+              - id: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+                name: trip
+                blocked: false
+                dueInMillis: 30000
+                lastError: Connection refused
+              truncated: false
+        required: true
+      responses:
+        "200":
+          description: "The report was accepted, and expires after `retentionMillis`."
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ActionReceiptView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        invalid-request: A field is missing or invalid.
+        too-large: The report lists more than 100 sagas.
+        overloaded: The leader already has the reports of 100 other participants.
+        no-quorum: Group 0 has no leader. Send a new report instead of retrying this
+          one.
   /v1/pauses:
     post:
       tags:
@@ -6138,6 +6382,59 @@ components:
           - "null"
           description: "the operator's explanation, at most 200 characters; optional\
             \ for a retry"
+    ResumptionReport:
+      type: object
+      properties:
+        participant:
+          type: string
+          description: the participant id
+        sagas:
+          type:
+          - array
+          - "null"
+          description: at most 100 sagas; an empty list or none clears the previous
+            report
+          items:
+            $ref: "#/components/schemas/ResumptionReportEntry"
+        truncated:
+          type:
+          - boolean
+          - "null"
+          description: whether the service has further sagas that are not listed;
+            defaults to false @since 0.1.0
+      required:
+      - participant
+    ResumptionReportEntry:
+      type: object
+      properties:
+        id:
+          type: string
+          description: "the id of the call's latest saga, which may have been cancelled\
+            \ or forgotten"
+        name:
+          type: string
+          description: "the name of the saga, at most 128 characters"
+        blocked:
+          type:
+          - boolean
+          - "null"
+          description: "whether the saga needs an operator, because the service has\
+            \ given up or cannot read the call; defaults to false"
+        dueInMillis:
+          type:
+          - integer
+          - "null"
+          format: int64
+          description: the time from the report until the next attempt; absent if
+            there will be none
+        lastError:
+          type:
+          - string
+          - "null"
+          description: "the reason why the saga has not finished, at most 500 characters"
+      required:
+      - id
+      - name
     PauseRequest:
       type: object
       properties:
@@ -8178,6 +8475,71 @@ components:
           description: the layout after the last step; null for a change of the version
       required:
       - steps
+    ResumptionsReport:
+      type: object
+      properties:
+        participant:
+          type: string
+          description: the participant id
+        ageMillis:
+          type: integer
+          format: int64
+          description: the time since the coordinator received the report; subtract
+            it from a saga's dueInMillis to get the remaining time
+        truncated:
+          type: boolean
+          description: whether the participant has further sagas that are not listed
+        sagas:
+          type: array
+          description: "the sagas, blocked ones first"
+          items:
+            $ref: "#/components/schemas/ResumptionsSaga"
+      required:
+      - ageMillis
+      - participant
+      - sagas
+      - truncated
+    ResumptionsSaga:
+      type: object
+      properties:
+        id:
+          type: string
+          description: "the id of the call's latest saga, which may have been cancelled\
+            \ or forgotten"
+        name:
+          type: string
+          description: the name of the saga
+        blocked:
+          type: boolean
+          description: "whether the saga needs an operator, because the service has\
+            \ given up or cannot read the call"
+        dueInMillis:
+          type:
+          - integer
+          - "null"
+          format: int64
+          description: "the time from the report until the next attempt, or null if\
+            \ there will be none"
+        lastError:
+          type:
+          - string
+          - "null"
+          description: the reason why the saga has not finished
+      required:
+      - blocked
+      - id
+      - name
+    ResumptionsView:
+      type: object
+      properties:
+        reports:
+          type: array
+          description: "the latest report of each participant that has sagas to resume,\
+            \ ordered by participant id @since 0.1.0"
+          items:
+            $ref: "#/components/schemas/ResumptionsReport"
+      required:
+      - reports
     SagaIntervention:
       type: object
       properties:

@@ -589,6 +589,26 @@ POST /v1/actions:
     overloaded: The leader already has the reports of 100 other participants.
     no-quorum: Group 0 has no leader. Send a new report instead of retrying this one.
 
+POST /v1/resumptions:
+  operationId: reportResumptions
+  tags: [participants]
+  summary: Report sagas that wait to be resumed
+  description: >-
+    Reports the sagas that a participant is to resume by itself, including those that it cannot resume. A report affects
+    no saga. It replaces the participant's previous one, and the leader of group 0 keeps it in memory for 10 minutes.
+    Repeat it about every 12 seconds while there are such sagas, and send one with only `participant` afterwards. An
+    `id` can also be the last segment of the saga's URL, whose secret the coordinator discards. A negative `dueInMillis`
+    counts as 0.
+  responses:
+    "200":
+      description: The report was accepted, and expires after `retentionMillis`.
+      content: {application/json: {schema: {$ref: "#/components/schemas/ActionReceiptView"}}}
+  x-problems:
+    invalid-request: A field is missing or invalid.
+    too-large: The report lists more than 100 sagas.
+    overloaded: The leader already has the reports of 100 other participants.
+    no-quorum: Group 0 has no leader. Send a new report instead of retrying this one.
+
 POST /v1/transactions/{id}/heuristics:
   operationId: reportHeuristic
   tags: [participants]
@@ -668,6 +688,20 @@ GET /v1/actions:
     "200":
       description: The reports.
       content: {application/json: {schema: {$ref: "#/components/schemas/ActionsView"}}}
+  x-problems:
+    no-quorum: Group 0 has no leader.
+
+GET /v1/resumptions:
+  operationId: getResumptions
+  tags: [participants]
+  summary: List sagas that wait to be resumed
+  description: >-
+    Returns the latest report of each participant. A new leader of group 0 lacks a report until the participant repeats
+    it. The response lists at most 1,000 sagas, and each report has an equal share of that limit.
+  responses:
+    "200":
+      description: The reports.
+      content: {application/json: {schema: {$ref: "#/components/schemas/ResumptionsView"}}}
   x-problems:
     no-quorum: Group 0 has no leader.
 

@@ -112,6 +112,8 @@ class ApiDescriptionTest {
                         "getWaits",
                         "reportActions",
                         "getActions",
+                        "reportResumptions",
+                        "getResumptions",
                         "reportHeuristic",
                         "getContradictions",
                         "getParticipants",

@@ -170,6 +170,7 @@ class OperationsTest {
                         "/v1/outcomes/lookup",
                         "/v1/waits",
                         "/v1/actions",
+                        "/v1/resumptions",
                         "/v1/participants",
                         "/v1/activity",
                         "/v1/cluster",

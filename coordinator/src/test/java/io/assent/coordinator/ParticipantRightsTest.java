@@ -185,6 +185,12 @@ class ParticipantRightsTest {
     }
 
     @Test
+    void reportingTheSagasOfAnotherParticipantIsForbidden() {
+        post("/v1/resumptions", "{'participant':'bank-b'}").expect(200);
+        assertForbidden(post("/v1/resumptions", "{'participant':'shop'}").expect(ProblemType.FORBIDDEN), "\"shop\"");
+    }
+
+    @Test
     void reportingTheActionsOfAnotherParticipantIsForbidden() {
         post("/v1/actions", "{'participant':'bank-b'}").expect(200);
         assertForbidden(post("/v1/actions", "{'participant':'shop'}").expect(ProblemType.FORBIDDEN), "\"shop\"");

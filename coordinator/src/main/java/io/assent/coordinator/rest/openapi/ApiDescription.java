@@ -10,6 +10,7 @@ import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.PlanView;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ResumptionsView;
 import io.assent.protocol.api.SagaView;
 import io.assent.protocol.api.TransactionsView;
 import io.assent.protocol.api.VictimsView;
@@ -76,6 +77,7 @@ class ApiDescription {
             LayoutView.class,
             LiveEventView.class,
             PlanView.class,
+            ResumptionsView.class,
             SagaView.class,
             TransactionsView.class,
             VictimsView.class,

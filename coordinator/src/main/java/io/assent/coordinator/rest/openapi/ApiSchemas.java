@@ -8,6 +8,7 @@ import io.assent.protocol.api.LeaseRequest;
 import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ResolutionRequest;
+import io.assent.protocol.api.ResumptionReport;
 import io.assent.protocol.api.SagaActionRequest;
 import io.assent.protocol.api.WaitReport;
 import io.assent.protocol.message.VotesForm;
@@ -55,6 +56,8 @@ final class ApiSchemas implements ModelConverter {
             Map.entry(WaitReport.Entry.class, List.of("transaction")),
             Map.entry(ActionReport.class, List.of("participant")),
             Map.entry(ActionReport.Entry.class, List.of("transaction", "id", "handler", "step")),
+            Map.entry(ResumptionReport.class, List.of("participant")),
+            Map.entry(ResumptionReport.Entry.class, List.of("id", "name")),
             Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
             Map.entry(SagaActionRequest.class, List.of()),
             Map.entry(BatchRequest.class, List.of("requests")),

@@ -18,6 +18,9 @@ public record SagaHandle(SagaId id, int scope, String secret) {
 
     private static final Pattern SEGMENT = Pattern.compile("([0-9a-f]{44})-(0|[1-9][0-9]{0,8})-([0-9a-f]{32})");
 
+    /** Also matches a handle that has been cut off, whose secret may be easy to complete. */
+    private static final Pattern SECRET_PART = Pattern.compile("(?<=[0-9a-f]{44})-[0-9]{1,9}-[0-9a-f]{1,32}");
+
     /** Parses a path segment, or returns empty if it is not a handle. */
     public static Optional<SagaHandle> parse(String segment) {
         Matcher parts = SEGMENT.matcher(segment);
@@ -27,6 +30,11 @@ public record SagaHandle(SagaId id, int scope, String secret) {
     /** Returns the first handle in a saga's URL, however often the URL has been percent-encoded. */
     public static Optional<SagaHandle> findIn(String url) {
         return SEGMENT.matcher(url).results().findFirst().map(SagaHandle::of);
+    }
+
+    /** Replaces each handle in a text with the ID of its top-level saga. */
+    public static String withoutSecrets(String text) {
+        return SECRET_PART.matcher(text).replaceAll("");
     }
 
     private static SagaHandle of(MatchResult parts) {
