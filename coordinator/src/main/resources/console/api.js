@@ -4,6 +4,7 @@ import { syncClock } from "./time.js";
 
 /** Longer than a coordinator waits for other nodes or for a leader. */
 const TIMEOUT_MILLIS = 10_000;
+const LEADER_TIMEOUT_MILLIS = 2_000;
 
 /** Kept only in memory, so it is discarded when the tab is closed or reloaded. */
 let secret = null;
@@ -67,7 +68,7 @@ export async function request(path, body) {
   return json;
 }
 
-/** Requests data that a page can be rendered without. Returns { failure } instead of throwing, except on a 401. */
+/** Requests data that a page can do without. Returns { failure, status } instead of throwing, except on a 401. */
 export async function requestOptional(path) {
   try {
     return await request(path);
@@ -75,6 +76,13 @@ export async function requestOptional(path) {
     if (error.isUnauthenticated) {
       throw error;
     }
-    return { failure: error.message };
+    return { failure: error.message, status: error.status };
   }
+}
+
+/** Sends a request that waits for a leader, whose absence must not hold back the rest of the page. */
+export function requestFromLeaders(path) {
+  const timedOut = { failure: "The request timed out." };
+  const timeout = new Promise(resolve => setTimeout(() => resolve(timedOut), LEADER_TIMEOUT_MILLIS));
+  return Promise.race([requestOptional(path), timeout]);
 }

@@ -1,7 +1,7 @@
 /** The overview page: cluster health, transactions and sagas that need attention, and recent activity. */
 
 import { renderActivity } from "./activity.js";
-import { request, requestOptional } from "./api.js";
+import { request, requestFromLeaders, requestOptional } from "./api.js";
 import { formatAttention, formatCount, renderBadge, renderCauseAndRemedy, renderMissingData } from "./components.js";
 import { formatContradictions, renderContradictions } from "./contradictions.js";
 import { h } from "./dom.js";
@@ -12,22 +12,23 @@ import {
   formatStall,
   renderGroupNotices,
 } from "./group-health.js";
+import { loadResumptions, renderBlockedNotice } from "./resumptions.js";
 import { formatDuration, now, renderInstant } from "./time.js";
 import { renderTransactionTable } from "./transaction-table.js";
 
 const SEARCH_LIMIT = 500;
 const ROWS_PER_CAUSE = 3;
 const SAGA_LIMIT = 50;
-const LEADER_TIMEOUT_MILLIS = 2_000;
 const HEALTHY = "The cluster is healthy";
 
 export async function load() {
-  const [result, participants, activity, actions, sagas, contradictions] = await Promise.all([
+  const [result, participants, activity, actions, sagas, resumptions, contradictions] = await Promise.all([
     search("ANY"),
     requestOptional("participants"),
     requestOptional("activity"),
     requestFromLeaders("actions"),
     requestFromLeaders(`sagas?attention=ANY&limit=${SAGA_LIMIT}`),
+    loadResumptions(),
     requestOptional("cluster/contradictions"),
   ]);
   const loadedIds = new Set(result.transactions.map(({ id }) => id));
@@ -36,14 +37,7 @@ export async function load() {
     const { transactions } = await search(code);
     result.transactions.push(...transactions.filter(({ id }) => !loadedIds.has(id)));
   }
-  return { ...result, participants, activity, actions, sagas, contradictions };
-}
-
-/** Sends a request that waits for a leader, whose absence must not hold back the rest of the page. */
-function requestFromLeaders(path) {
-  const timedOut = { failure: "The request timed out." };
-  const timeout = new Promise(resolve => setTimeout(() => resolve(timedOut), LEADER_TIMEOUT_MILLIS));
-  return Promise.race([requestOptional(path), timeout]);
+  return { ...result, participants, activity, actions, sagas, resumptions, contradictions };
 }
 
 function search(attention) {
@@ -96,6 +90,7 @@ export function render(data, cluster, route, staleSince) {
     renderMissingData(data),
     renderActionsNotice(data.actions),
     renderSagasNotice(data.sagas),
+    renderBlockedNotice(data.resumptions),
     causes.map(cause => renderCause(cause, data.next)),
     renderActivity(data.activity),
   ];
@@ -107,10 +102,12 @@ export function getTitle(data, cluster) {
   if (emergency) {
     return emergency;
   }
-  if (data.transactions.length > 0 || hasTroubledSagas(data.sagas)) {
+  if (needsAttention(data)) {
     return formatTroubled(data);
   }
-  const hasFailure = cluster.failure || data.participants.failure || data.actions.failure || data.contradictions.failure;
+  const hasFailure = [cluster, data.participants, data.actions, data.resumptions, data.contradictions].some(
+    ({ failure }) => failure,
+  );
   if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas)) {
     return "No problems found, but the data may be incomplete";
   }
@@ -133,17 +130,22 @@ function formatEmergency({ contradictions }, cluster) {
   );
 }
 
+function needsAttention({ transactions, sagas, resumptions }) {
+  return transactions.length > 0 || hasTroubledSagas(sagas) || resumptions.blocked.length > 0;
+}
+
 /** A page that is not the last can be empty while sagas are held. */
 function hasTroubledSagas({ sagas = [], next }) {
   return sagas.length > 0 || Boolean(next);
 }
 
 /** Counts the transactions and the sagas that need attention, as in "2 transactions and 1 saga need attention". */
-function formatTroubled({ transactions, next, sagas: { sagas = [], next: nextSagas } }) {
+function formatTroubled({ transactions, next, sagas: { sagas = [], next: nextSagas }, resumptions }) {
+  const sagaCount = new Set([...sagas, ...resumptions.blocked].map(({ id }) => id)).size;
   const subject = [
     transactions.length > 0 && `${next ? "more than " : ""}${formatCount(transactions.length, "transaction")}`,
-    sagas.length > 0 && `${nextSagas ? "at least " : ""}${formatCount(sagas.length, "saga")}`,
-    sagas.length === 0 && nextSagas && "some sagas",
+    sagaCount > 0 && `${nextSagas ? "at least " : ""}${formatCount(sagaCount, "saga")}`,
+    sagaCount === 0 && nextSagas && "some sagas",
   ]
     .filter(Boolean)
     .join(" and ");
@@ -167,7 +169,7 @@ function formatEndpoint({ participants, endpoint }) {
 function renderSummary(data, causes, cluster, staleSince) {
   const title = getTitle(data, cluster);
   const isHealthy = title === HEALTHY;
-  const isBad = causes.length > 0 || hasTroubledSagas(data.sagas) || formatEmergency(data, cluster) !== null;
+  const isBad = needsAttention(data) || formatEmergency(data, cluster) !== null;
   const since = causes[0]?.since;
   if (staleSince !== 0) {
     return h(

@@ -3,6 +3,7 @@
 import { request } from "./api.js";
 import { renderCauseAndRemedy, renderProperties } from "./components.js";
 import { h } from "./dom.js";
+import { loadResumptions, renderResumption } from "./resumptions.js";
 import {
   formatCancelCause,
   formatSagaAttention,
@@ -35,8 +36,17 @@ const ENDED_BY = {
   PARENT: "its parent",
 };
 
+/** A service can report a saga that the coordinators have forgotten, which then has only its ID and its name. */
 export async function load({ id }) {
-  return request(`sagas/${encodeURIComponent(id)}`);
+  const [{ error, ...view }, resumptions] = await Promise.all([
+    request(`sagas/${encodeURIComponent(id)}`).catch(error => ({ error })),
+    loadResumptions(),
+  ]);
+  const reported = resumptions.sagas.find(saga => saga.id === id);
+  if (error && !(reported && error.status === 404)) {
+    throw error;
+  }
+  return error ? { saga: { id, name: reported.name }, forgotten: true, resumptions } : { ...view, resumptions };
 }
 
 export function getTitle({ saga }) {
@@ -44,10 +54,18 @@ export function getTitle({ saga }) {
 }
 
 export function render(view) {
+  const { saga, forgotten, resumptions } = view;
+  return [
+    h("h1", { tabindex: -1 }, getTitle(view), !forgotten && [" ", renderSagaState(saga.state)]),
+    h("p", { class: "id" }, saga.id),
+    renderResumption(resumptions, saga.id),
+    forgotten ? h("p", {}, "The coordinators no longer have this saga.") : renderKnownSaga(view),
+  ];
+}
+
+function renderKnownSaga(view) {
   const { saga, steps, nested } = view;
   return [
-    h("h1", { tabindex: -1 }, getTitle(view), " ", renderSagaState(saga.state)),
-    h("p", { class: "id" }, saga.id),
     saga.cancelCause && renderCancellation(saga),
     saga.attention && renderAttention(saga),
     saga.state === "ACTIVE" && renderButtons(saga),

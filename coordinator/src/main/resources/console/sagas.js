@@ -3,6 +3,7 @@
 import { request } from "./api.js";
 import { renderBadge, renderMissingData, renderRecordLink, renderTable } from "./components.js";
 import { h } from "./dom.js";
+import { loadResumptions, renderResumptions } from "./resumptions.js";
 import { formatCancelCause, formatSagaAttention, formatSagaName, renderSagaState } from "./saga-components.js";
 import {
   readFilters,
@@ -30,6 +31,11 @@ const COLUMNS = [
 ];
 
 export async function load({ query }) {
+  const [page, resumptions] = await Promise.all([search(query), loadResumptions()]);
+  return { ...page, resumptions };
+}
+
+async function search(query) {
   let page = await request(`sagas?${query}`);
   for (let requests = 1; requests < MAX_REQUESTS && isSkippable(page); requests++) {
     page = await request(`sagas?${withCursor(query, page.next)}`);
@@ -45,7 +51,7 @@ export function getTitle() {
   return "Sagas";
 }
 
-export function render({ sagas, next, missingGroups }, cluster, { query }) {
+export function render({ sagas, next, missingGroups, resumptions }, cluster, { query }) {
   const missing = missingGroups.map(group => ({ node: `Group ${group}`, reason: "Its leader did not respond." }));
   return [
     h("h1", { tabindex: -1 }, getTitle()),
@@ -63,6 +69,7 @@ export function render({ sagas, next, missingGroups }, cluster, { query }) {
       ? h("p", {}, next ? "No sagas match so far, but older ones may." : "No open or recently finished sagas match.")
       : h("div", { class: "card", "data-key": "results" }, renderTable(COLUMNS, sagas)),
     renderPaging("sagas", query, next),
+    renderResumptions(resumptions),
   ];
 }
 

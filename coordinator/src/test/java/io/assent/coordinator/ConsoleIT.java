@@ -315,7 +315,7 @@ class ConsoleIT {
         browser.read("""
                 window.originalFetch = fetch,
                 window.fetch = (url, options) => url.pathname.endsWith('/sagas')
-                    ? Promise.resolve(Response.json({sagas: [{}, {}]})) : originalFetch(url, options)""");
+                    ? Promise.resolve(Response.json({sagas: [{id: 'a'}, {id: 'b'}]})) : originalFetch(url, options)""");
         awaitAfterRefresh("h1", "1 transaction and 2 sagas need attention");
         browser.read("window.fetch = originalFetch");
     }

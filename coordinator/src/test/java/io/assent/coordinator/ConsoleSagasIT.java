@@ -127,6 +127,66 @@ class ConsoleSagasIT {
         releaseAndClose(released, closed);
     }
 
+    @Test
+    void showsTheSagasThatAServiceWaitsToResumeOrCannotResume() throws IOException {
+        startNode("only");
+        String trip = lra.start("ClientID=trip");
+        lra.put(trip, "cancel").expect(200);
+        String segment = trip.substring(trip.lastIndexOf('/') + 1);
+        String forgotten = segment.substring(0, 32) + "0".repeat(12);
+        String waiting = "{'id':'" + segment + "','name':'trip','dueInMillis':9000000,'lastError':'<b>down</b>'}";
+        String blocked = "{'id':'" + forgotten + "','name':'<i>tour</i>','blocked':true,'lastError':'No method'}";
+
+        reportResumptions(waiting);
+        browser.open(lra.api().url() + "/console/");
+        browser.awaitText("The cluster is healthy");
+        reportResumptions(waiting, blocked);
+        awaitTextOf("main", "1 saga needs attention", "1 saga cannot be resumed at shop.");
+
+        activate("1 saga", "Further sagas are not listed.");
+        awaitTextOf(
+                "[data-key=resumptions]",
+                "<i>tour</i>",
+                "cannot be resumed",
+                "shop",
+                "waits, next attempt in 2 h",
+                "<b>down</b>",
+                "repeat the call");
+        browser.saveScreenshots("sagas-waiting");
+        browser.assertFitsANarrowWindow();
+
+        browser.open(lra.api().url() + "/console/#/sagas/" + forgotten);
+        awaitTextOf("main", "<i>tour</i>", "no longer have this saga", "cannot be resumed", "No method", "What to do");
+        browser.open(lra.api().url() + "/console/#/sagas/" + segment.substring(0, 44));
+        awaitTextOf("main", "CANCELLED", "waits, next attempt in 2 h", "<b>down</b>");
+        browser.saveScreenshots("saga-waiting");
+
+        assertPagesWorkWithoutTheRouteForResumptions();
+    }
+
+    private void reportResumptions(String... sagas) {
+        String report = "{'participant':'shop','truncated':true,'sagas':[" + String.join(",", sagas) + "]}";
+        lra.api().post("/v1/resumptions", report).expect(200);
+    }
+
+    /** Diverts the page's request to a route that the node lacks, as an earlier release lacks this one. */
+    private void assertPagesWorkWithoutTheRouteForResumptions() {
+        browser.read(
+                "window.fetch = (send => (url, options) => send(String(url).replace('resumptions', 'absent'), options))(fetch)");
+        await().atMost(Lra.TIMEOUT)
+                .untilAsserted(
+                        () -> assertThat(browser.text()).contains("CANCELLED").doesNotContain("resumed", "Resumption"));
+        activate("Sagas", "Needs attention");
+        await().atMost(Lra.TIMEOUT)
+                .untilAsserted(() -> assertThat(browser.text()).contains("trip").doesNotContain("resumed"));
+        activate("Overview", "The cluster is healthy");
+    }
+
+    private void awaitTextOf(String selector, String... texts) {
+        await().atMost(Lra.TIMEOUT)
+                .untilAsserted(() -> assertThat(browser.textOf(selector)).contains(texts));
+    }
+
     private void findAndCancel() throws IOException {
         browser.open(lra.api().url() + "/console/#/sagas");
         await().atMost(Lra.TIMEOUT).until(() -> browser.focused().equals("secret"));
