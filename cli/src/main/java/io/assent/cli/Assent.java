@@ -19,6 +19,7 @@ import io.assent.cli.prepared.PreparedBranchesCommand;
 import io.assent.cli.sagas.InterventionCommand;
 import io.assent.cli.sagas.ListSagasCommand;
 import io.assent.cli.sagas.ShowSagaCommand;
+import io.assent.cli.sagas.WaitingSagasCommand;
 import io.assent.cli.status.StatusCommand;
 import io.assent.cli.transactions.AbortCommand;
 import io.assent.cli.transactions.ListCommand;
@@ -111,6 +112,7 @@ public final class Assent {
                 "List, show, cancel and repair sagas.",
                 new ListSagasCommand(options),
                 new ShowSagaCommand(options),
+                new WaitingSagasCommand(options),
                 new InterventionCommand.Cancel(options),
                 new InterventionCommand.Retry(options),
                 new InterventionCommand.Settle(options),

@@ -114,7 +114,7 @@ class SagasTest {
 
         node.run("sagas show", urlOf(0)).expect(ExitCode.OK);
 
-        assertThat(node.requests).containsExactly("GET " + PATH);
+        assertThat(node.requests).containsExactly("GET " + PATH, "GET /v1/resumptions");
     }
 
     @Test

@@ -72,10 +72,16 @@ public final class ListSagasCommand implements Callable<Integer> {
         for (int requests = 1; requests < MAX_REQUESTS && isSkippable(found); requests++) {
             found = fetch(paging.queryAt(found.next()));
         }
-        Printer printer = options.printer();
-        printer.result(found, lines(found));
-        PageOptions.printNext(printer, found.next());
         List<String> warnings = new ArrayList<>();
+        List<String> lines = lines(found);
+        if ("ANY".equalsIgnoreCase(attention)) {
+            Resumptions.fetchOrWarn(options.client(), warnings::add)
+                    .blockedFindings()
+                    .forEach(finding -> lines.addAll(List.of("", finding)));
+        }
+        Printer printer = options.printer();
+        printer.result(found, lines);
+        PageOptions.printNext(printer, found.next());
         found.missingGroups()
                 .forEach(group ->
                         warnings.add("The list may be incomplete. The leader of group " + group + " did not respond."));

@@ -3,6 +3,7 @@ package io.assent.cli.status;
 import io.assent.cli.client.ApiClient;
 import io.assent.cli.client.Request;
 import io.assent.cli.output.CommandException;
+import io.assent.cli.sagas.Resumptions;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.ContradictionsView;
 import io.assent.protocol.api.FoundTransactionView;
@@ -29,6 +30,7 @@ record StuckWork(ApiClient client) {
         }
         findings.addAll(check("Transactions", this::transactions));
         findings.addAll(check("Sagas", this::sagas));
+        findings.addAll(check("Sagas that wait to be resumed", this::blockedSagas));
         return List.copyOf(findings);
     }
 
@@ -79,6 +81,10 @@ record StuckWork(ApiClient client) {
         List<String> findings = describe("saga", causes, found.next() != null);
         found.missingGroups().forEach(group -> findings.add("The sagas of group " + group + " could not be checked."));
         return findings;
+    }
+
+    private List<String> blockedSagas() {
+        return Resumptions.fetch(client).map(Resumptions::blockedFindings).orElse(List.of());
     }
 
     private static List<String> describe(String noun, Map<String, Integer> causes, boolean more) {
