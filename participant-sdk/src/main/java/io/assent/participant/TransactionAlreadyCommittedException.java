@@ -4,8 +4,8 @@ import io.assent.protocol.TransactionId;
 import org.springframework.transaction.TransactionException;
 
 /**
- * Thrown when a transaction with the same idempotency key has already committed. The work was not run again, so its
- * result is not available. Treat this as success.
+ * Thrown when a transaction with the same idempotency key has already committed. The work was not run again, and its
+ * result is not stored. Treat this as success.
  */
 public final class TransactionAlreadyCommittedException extends TransactionException {
 

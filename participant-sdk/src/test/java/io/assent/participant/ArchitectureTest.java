@@ -74,6 +74,7 @@ class ArchitectureTest {
             CONTEXT,
             STATE,
             ADVICE,
+            VALUE,
             IDS,
             API);
 

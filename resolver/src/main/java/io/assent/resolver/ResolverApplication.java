@@ -1,13 +1,18 @@
 package io.assent.resolver;
 
+import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.InitiatorProperties;
 import io.assent.participant.autoconfigure.ParticipantProperties;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.CommitGate;
+import io.assent.participant.internal.xa.store.TransactionKeyTable;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointProperties;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -23,6 +28,8 @@ import org.springframework.web.servlet.handler.MappedInterceptor;
  */
 @SpringBootApplication(proxyBeanMethods = false)
 public final class ResolverApplication {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ResolverApplication.class);
 
     private ResolverApplication() {}
 
@@ -47,6 +54,21 @@ public final class ResolverApplication {
     static SchemaHealth schemaHealthIndicator(
             DataSource dataSource, ParticipantProperties properties, ParticipantDatabase.Opened database) {
         return new SchemaHealth(dataSource, properties.schema(), database.sql());
+    }
+
+    /** Provides the table of the clients' idempotency keys. A service that uses no keys can do without it. */
+    @Bean
+    static SmartInitializingSingleton clientKeys(TransactionKeyTable keys) {
+        return () -> {
+            try {
+                keys.setUp();
+            } catch (StartupRefusedException e) {
+                LOG.warn(
+                        "Clients cannot use idempotency keys. {} {} Then restart the resolver.",
+                        e.getMessage(),
+                        e.action());
+            }
+        };
     }
 
     /** Leaves only the health endpoint open, because an orchestrator probes it without credentials. */

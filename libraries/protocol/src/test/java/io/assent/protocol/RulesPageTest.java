@@ -30,13 +30,13 @@ class RulesPageTest {
 
     /** Matches a rule ID such as L8 in a comment, string or test name. A bare V would be a type parameter. */
     private static final Pattern CITED_RULE =
-            Pattern.compile("(?<![A-Za-z0-9])([GLUPTQRDEFISC][0-9]{1,2})(?![A-Za-z0-9])|(?<=[_\"])(V)\\b");
+            Pattern.compile("(?<![A-Za-z0-9])([GLUPTQRDEFISCK][0-9]{1,2})(?![A-Za-z0-9])|(?<=[_\"])(V)\\b");
 
     /** Matches a table or section number such as 1.7, unless it follows an RFC number or a paper's year. */
     private static final Pattern CITED_SECTION =
             Pattern.compile("[TtSs](?:able|ection)s? (?<!\\d{4},? \\w{5,8} )(\\d(?:\\.\\d)?)(?!\\.?\\d)");
 
-    private static final Pattern RULE = Pattern.compile("(?m)^\\| ([GLUPTQRDEFISC][0-9]{1,2}|V) \\|");
+    private static final Pattern RULE = Pattern.compile("(?m)^\\| ([GLUPTQRDEFISCK][0-9]{1,2}|V) \\|");
 
     private static final Pattern TAG = Pattern.compile("@Tag\\(\"([\\w.]+)\"\\)");
     private static final Pattern SECTION = Pattern.compile("(?m)^##+ (\\d(?:\\.\\d)?) ");

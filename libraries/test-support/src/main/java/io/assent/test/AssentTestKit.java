@@ -1,5 +1,6 @@
 package io.assent.test;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.protocol.Outcome;
@@ -8,6 +9,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +63,22 @@ public final class AssentTestKit {
             throw new IllegalArgumentException("A crash needs the point BEFORE_STEP or AFTER_STEP, but has " + point);
         }
         running().faults().armCrash(step, point);
+    }
+
+    /**
+     * Makes the next attempt of each {@linkplain io.assent.participant.saga.Saga#autoResume saga that resumes by itself}
+     * and has crashed or failed, without waiting for its back-off. In a test, such a saga continues only through this
+     * method or a repeated call.
+     *
+     * @return the number of attempts, which have all ended
+     * @since 0.1.0
+     */
+    public int resumeSagas() {
+        RunningTest _ = running();
+        // A thread of its own lacks the test's tenant, user and transaction, as it would in production.
+        return CompletableFuture.supplyAsync(
+                        participants::resumeSagas, task -> BackgroundThreads.start("assent-test-resumption", task))
+                .join();
     }
 
     /**

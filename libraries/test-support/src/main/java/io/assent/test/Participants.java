@@ -2,6 +2,7 @@ package io.assent.test;
 
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.journal.PendingAction;
+import io.assent.participant.internal.saga.SagaResumer;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.util.List;
@@ -25,7 +26,7 @@ final class Participants implements DestructionAwareBeanPostProcessor {
 
     @Override
     public boolean requiresDestruction(Object bean) {
-        return bean instanceof BranchRegistry || bean instanceof ActionWorker;
+        return bean instanceof BranchRegistry || bean instanceof ActionWorker || bean instanceof SagaResumer;
     }
 
     @Override
@@ -46,6 +47,14 @@ final class Participants implements DestructionAwareBeanPostProcessor {
                 .filter(ActionWorker::isRunning)
                 .flatMap(worker -> worker.pending().stream())
                 .toList();
+    }
+
+    /** Makes one attempt of each waiting saga in a running context, and returns the number of attempts. */
+    int resumeSagas() {
+        return beansOf(SagaResumer.class)
+                .filter(SagaResumer::isRunning)
+                .mapToInt(SagaResumer::resumeAllNow)
+                .sum();
     }
 
     private <T> Stream<T> beansOf(Class<T> type) {

@@ -15,6 +15,11 @@ final class SagaFaults implements SagaObserver {
     }
 
     @Override
+    public boolean resumesInBackground() {
+        return false;
+    }
+
+    @Override
     public void entered(SagaContext saga) {
         kit.track(saga);
     }

@@ -18,9 +18,20 @@ class Reservations {
     /** Runs work in a saga. */
     static class Orders {
 
+        private final Reservations reservations;
+
+        Orders(Reservations reservations) {
+            this.reservations = reservations;
+        }
+
         @Saga
         void place(Runnable work) {
             work.run();
+        }
+
+        @Saga(autoResume = true)
+        void finish(List<String> items) {
+            items.forEach(reservations::reserve);
         }
 
         @Saga(idempotencyKey = "#p0")

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.internal.saga.SagaKeys;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaInProgressException;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.saga.Sagas;
 import io.assent.protocol.SystemTest;
@@ -14,14 +15,17 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.web.client.RestClient;
 
 /** Tests sagas with an idempotency key against the embedded coordinator, with {@link AssentTestKit#crashOnce}. */
 @SystemTest
@@ -80,6 +84,41 @@ class ResumedSagaIT extends StoreFixture {
                 .containsOnly(executions.getFirst().url());
         assertThat(sales.items()).containsExactlyInAnyOrder("cup", "pot");
         assertThat(reservations.released()).isEmpty();
+    }
+
+    @Test
+    void sagaWithAutoResumeFinishesWithoutARepeatedCall() {
+        assent.crashOnce("reserve", Point.AFTER_STEP);
+        assertThatThrownBy(() -> orders.finish(List.of("cup", "pot"))).isInstanceOf(SagaInProgressException.class);
+
+        assertThat(assent.resumeSagas()).isEqualTo(1);
+
+        assent.assertSagaClosed();
+        assertThat(assent.resumeSagas()).isZero();
+        assertThat(sales.items()).containsExactlyInAnyOrder("cup", "pot");
+        assertThat(reservations.released()).isEmpty();
+    }
+
+    @Test
+    @Tag("S23")
+    void sagaThatAnOperatorHasCancelledIsNotResumed(@Autowired JdbcClient jdbc) {
+        assent.crashOnce("reserve", Point.AFTER_STEP);
+        assertThatThrownBy(() -> orders.finish(List.of("cup", "pot"))).isInstanceOf(SagaInProgressException.class);
+        SagaContext saga = SagaContext.of(jdbc.sql("select saga_url from assent_saga_key where due_at is not null")
+                .query(String.class)
+                .single());
+        RestClient.create()
+                .post()
+                .uri(assent.coordinatorUrl().resolve("/v1/sagas/" + saga + "/cancel"))
+                .body(Map.of("reason", "The customer has called"))
+                .retrieve()
+                .toBodilessEntity();
+        assent.assertSagaCancelled();
+
+        assertThat(assent.resumeSagas()).isEqualTo(1);
+
+        assertThat(assent.resumeSagas()).isZero();
+        assertThat(sales.items()).isEmpty();
     }
 
     @Test

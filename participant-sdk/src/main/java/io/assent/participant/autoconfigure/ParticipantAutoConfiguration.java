@@ -4,9 +4,13 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.http.TomcatThreads;
+import io.assent.participant.internal.initiator.DistributedTransactionInterceptor;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.state.LocalBranches;
+import io.assent.participant.internal.xa.ParticipantDatabase;
+import io.assent.participant.internal.xa.TransactionKeyCleanup;
 import io.assent.participant.internal.xa.branch.DirectVotes;
+import io.assent.participant.internal.xa.branch.ParticipantIdentity;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import io.assent.participant.internal.xa.http.AcceptorClient;
 import io.assent.participant.internal.xa.http.PeerClient;
@@ -14,9 +18,12 @@ import io.assent.participant.internal.xa.spring.OwnBranches;
 import io.assent.participant.internal.xa.spring.OwnParticipants;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.spring.XaParticipant;
+import io.assent.participant.internal.xa.store.TransactionKeyTable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -114,6 +121,7 @@ public final class ParticipantAutoConfiguration {
             ObjectProvider<PlatformTransactionManager> manager,
             ObjectProvider<OrmSupport> orm,
             InitiatorProperties initiator,
+            TransactionKeyTable keys,
             ApplicationContext application) {
         boolean hasTomcat = ClassUtils.isPresent(
                 "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
@@ -124,6 +132,32 @@ public final class ParticipantAutoConfiguration {
                 // If initiators held all of Tomcat's threads, none could serve the coordinators' requests, and the
                 // initiators would wait until their timeouts.
                 hasTomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator,
-                initiator.initiator().parallelPrepare());
+                initiator.initiator().parallelPrepare(),
+                keys);
+    }
+
+    /** Stores the idempotency keys of transactions in the main database. */
+    @Bean
+    TransactionKeyTable assentTransactionKeys(
+            ParticipantDatabase.Opened main,
+            ParticipantIdentity identity,
+            ParticipantProperties properties,
+            CoordinatorClient coordinators) {
+        return new TransactionKeyTable(identity.participant(), main.tables(), properties.schema(), coordinators);
+    }
+
+    @Bean
+    TransactionKeyCleanup assentTransactionKeyCleanup(TransactionKeyTable keys) {
+        return new TransactionKeyCleanup(keys);
+    }
+
+    /** Creates or validates the table of keys at startup, if an annotation shows that the service needs it. */
+    @Bean
+    SmartInitializingSingleton assentTransactionKeyCheck(TransactionKeyTable keys, ListableBeanFactory beans) {
+        return () -> {
+            if (DistributedTransactionInterceptor.isKeyDeclared(beans)) {
+                keys.setUp();
+            }
+        };
     }
 }

@@ -1,10 +1,16 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.ResumptionReporter;
 import io.assent.participant.internal.saga.SagaKeyTable;
 import io.assent.participant.internal.saga.SagaKeys;
 import io.assent.participant.internal.saga.SagaObserver;
+import io.assent.participant.internal.saga.SagaResumer;
+import io.assent.participant.internal.saga.ShutdownWatch;
 import io.assent.participant.internal.saga.StepCallbacks;
 import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.internal.saga.StepRunner;
@@ -22,7 +28,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -33,7 +41,9 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.util.function.SingletonSupplier;
 import org.springframework.util.function.ThrowingConsumer;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Configures the parts of sagas that need a participant's database: the steps, the endpoint at which coordinators call
@@ -80,17 +90,52 @@ public final class SagaStepAutoConfiguration {
      */
     @Bean
     @Lazy
-    SagaKeys assentSagaKeys(ConfigurableApplicationContext context, LraClient coordinators) {
+    SagaKeys assentSagaKeys(
+            ConfigurableApplicationContext context,
+            LraClient coordinators,
+            InitiatorProperties properties,
+            ShutdownWatch shutdown) {
         ParticipantBeans main = ParticipantBeans.all(context.getBeanFactory()).getFirst();
-        SagaKeyTable table =
-                new SagaKeyTable(main.get(ParticipantDatabase.Opened.class).sql());
+        SagaKeyTable table = new SagaKeyTable(
+                main.get(ParticipantDatabase.Opened.class).sql(),
+                properties.initiator().timeout());
         return new SagaKeys(
                 table,
                 ThrowingConsumer.of(
                         tables -> DatabaseConfiguration.setUpTables(main, tables, "The idempotency keys of sagas")),
                 coordinators,
                 context.getEnvironment().getProperty("spring.application.name"),
-                UnitAutoConfiguration.orm(context));
+                UnitAutoConfiguration.orm(context),
+                shutdown::isStopping);
+    }
+
+    @Bean
+    ShutdownWatch assentShutdownWatch() {
+        return new ShutdownWatch();
+    }
+
+    /** Also runs in a release without keys if their table exists, so that it can report the calls of an earlier one. */
+    @Bean
+    SagaResumer assentSagaResumer(
+            ConfigurableApplicationContext context,
+            CoordinatorClient coordinators,
+            InitiatorProperties properties,
+            ServiceSecurity security,
+            ObjectProvider<SagaObserver> observer) {
+        ParticipantBeans main = ParticipantBeans.all(context.getBeanFactory()).getFirst();
+        Supplier<Optional<SagaKeys>> keys = ThrowingSupplier.of(() -> {
+            boolean isUsed = context.getBean(StepCatalog.class).hasIdempotencyKeys()
+                    || main.get(ParticipantDatabase.class).has(SagaKeyTable.EXTENSION);
+            return isUsed ? Optional.of(context.getBean(SagaKeys.class)) : Optional.empty();
+        });
+        Supplier<RestCoordinatorClient> client =
+                SingletonSupplier.of(() -> InitiatorAutoConfiguration.restClient(coordinators, properties, security));
+        ResumptionReporter reporter = new ResumptionReporter(
+                main.id(),
+                report -> client.get()
+                        .reportResumptions(
+                                report, Deadline.in(properties.initiator().requestTimeout())));
+        return new SagaResumer(keys, context, reporter, observer.getIfAvailable(() -> SagaObserver.NONE));
     }
 
     /**

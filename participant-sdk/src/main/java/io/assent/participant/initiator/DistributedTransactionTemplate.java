@@ -88,6 +88,15 @@ public abstract class DistributedTransactionTemplate {
     public abstract <T extends @Nullable Object> T execute(Callback<T> callback);
 
     /**
+     * Executes the callback like {@link #execute}, and {@linkplain DistributedTransactional#storeResult stores its
+     * result} with the idempotency key, if the template has one. A repeated call then returns that result.
+     *
+     * @param resultType the type as which the result is stored and read, such as a record
+     * @since 0.1.0
+     */
+    public abstract <T extends @Nullable Object> T executeAndStore(Class<T> resultType, Callback<T> callback);
+
+    /**
      * Executes a callback that has no result, like {@link #execute}. Returns normally if a transaction with the same
      * idempotency key has already committed.
      */

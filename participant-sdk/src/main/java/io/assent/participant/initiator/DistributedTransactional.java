@@ -82,13 +82,15 @@ public @interface DistributedTransactional {
     boolean repeatableCalls() default false;
 
     /**
-     * A SpEL expression for the idempotency key, such as {@code "'pay-' + #order.id"}. A
-     * null or blank result means no key, but a null part of a concatenation is rejected. Keys are scoped by {@code spring.application.name}, and only their hash is
-     * sent. The coordinators remember a key for their retention period, counted from the first attempt.
+     * A SpEL expression for the idempotency key, such as {@code "'pay-' + #order.id"}. A null or blank result means no
+     * key, but a null part of a concatenation is rejected. Keys are scoped by {@code spring.application.name}, and only
+     * their hash is stored. A participant keeps a key in its database, for the coordinators' retention period after the
+     * commit.
      *
      * <p>If a transaction with the key has committed, the method is not invoked: a {@code void} method returns, and any
-     * other throws {@link io.assent.participant.TransactionAlreadyCommittedException}. After an abort, the method runs
-     * in a new transaction. A concurrent duplicate waits for the outcome, at most for the timeout.
+     * other returns its {@linkplain #storeResult stored result} or throws {@link
+     * io.assent.participant.TransactionAlreadyCommittedException}. After an abort, the method runs in a new
+     * transaction. A concurrent duplicate waits for the outcome, at most for the timeout.
      */
     String idempotencyKey() default "";
 
@@ -100,4 +102,13 @@ public @interface DistributedTransactional {
      * @since 0.1.0
      */
     String fingerprint() default "";
+
+    /**
+     * Whether to store the method's result with its {@link #idempotencyKey}, so that a repeated call returns it. The
+     * service must be a participant. The result is stored as JSON in its database, and the transaction aborts unless
+     * that JSON can be read back as the declared type.
+     *
+     * @since 0.1.0
+     */
+    boolean storeResult() default false;
 }

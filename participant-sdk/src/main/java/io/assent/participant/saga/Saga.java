@@ -64,7 +64,7 @@ public @interface Saga {
      * is cancelled. After a cancellation, the next call waits for the compensations, and runs in a new saga.
      *
      * <p>If a saga with the key has closed, the method is not invoked: a {@code void} method returns, and any other
-     * throws {@link SagaAlreadyClosedException}. A concurrent duplicate waits for the outcome, and throws
+     * returns its {@linkplain #storeResult stored result} or throws {@link SagaAlreadyClosedException}. A concurrent duplicate waits for the outcome, and throws
      * {@link SagaInProgressException} after twice {@code assent.initiator.timeout}.
      *
      * <p>The service must be a participant, because it stores the keys in its database. A saga with an idempotency key
@@ -82,6 +82,38 @@ public @interface Saga {
      * @since 0.1.0
      */
     String fingerprint() default "";
+
+    /**
+     * Whether to store the method's result with its {@link #idempotencyKey}, so that a repeated call returns it. The
+     * result is stored as JSON in the service's database, and the saga is cancelled unless that JSON can be read back
+     * as the declared type.
+     *
+     * @since 0.1.0
+     */
+    boolean storeResult() default false;
+
+    /**
+     * The exception types that reject the call for good. Such an exception cancels the saga like any other, but a
+     * repeated call with the same {@link #idempotencyKey} then runs nothing. It throws a new exception of the same type
+     * and message, or {@link SagaRejectedException} if the type has further fields or no suitable constructor.
+     *
+     * @since 0.1.0
+     */
+    Class<? extends Throwable>[] finalFor() default {};
+
+    /**
+     * Whether the service finishes the call by itself. The method's arguments, and the values of any {@code
+     * ActionContext} beans, are stored as JSON in the service's database. After a crash, a shutdown or an exception
+     * that is not {@linkplain #finalFor final}, any instance repeats the call with a back-off, as a caller with the same
+     * {@link #idempotencyKey} would. A call without a key receives a random one.
+     *
+     * <p>If the first attempt fails, the caller receives {@link SagaInProgressException}, because the saga may still
+     * succeed. A response with an error status ends the call, and is not repeated. The method is identified by the
+     * saga's {@link #name}, and its parameters by their names.
+     *
+     * @since 0.1.0
+     */
+    boolean autoResume() default false;
 
     /** Whether the method needs an enclosing saga. By default, it starts a top-level saga if the thread has none. */
     SagaPropagation propagation() default SagaPropagation.NESTED;

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when the saga of an {@linkplain Saga#idempotencyKey idempotency key} may still be running or being compensated
- * after the wait for it has ended. The work was not run. Retry later with the same key.
+ * after the wait for it has ended, or when an attempt has failed that the service will {@linkplain Saga#autoResume
+ * repeat by itself}. The saga may still succeed. Retry later with the same key to learn its outcome.
  *
  * @since 0.1.0
  */

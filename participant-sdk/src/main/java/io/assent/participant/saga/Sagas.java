@@ -57,6 +57,18 @@ public interface Sagas {
     }
 
     /**
+     * Runs the work as {@link #execute} does, and {@linkplain Saga#storeResult stores its result} with the definition's
+     * idempotency key, if it has one. A repeated call then returns that result.
+     *
+     * @param resultType the type as which the result is stored and read, such as a record
+     * @since 0.1.0
+     */
+    default <T extends @Nullable Object> T executeAndStore(
+            SagaDefinition definition, Class<T> resultType, Supplier<T> work) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support Sagas.executeAndStore.");
+    }
+
+    /**
      * Runs the work as {@link #execute} does, but returns normally if another call has closed the saga of the
      * definition's idempotency key.
      *

@@ -266,6 +266,16 @@ class IdempotencyTest {
         assertThat(runs).hasValue(0);
     }
 
+    @Test
+    void serviceWithoutADatabaseCannotStoreAResult() {
+        with(application -> assertThatThrownBy(() -> application
+                        .getBean(DistributedTransactionTemplate.class)
+                        .withIdempotencyKey("7")
+                        .executeAndStore(Integer.class, _ -> runs.incrementAndGet()))
+                .hasMessageContaining("Set assent.participant.id"));
+        assertThat(runs).hasValue(0);
+    }
+
     /** Reports the branch of the service as a member, which has not acknowledged the commit for the first few reads. */
     static class ReportingCoordinator extends KeyedCoordinator {
         final AtomicInteger unacknowledgedReads = new AtomicInteger();
@@ -333,7 +343,8 @@ class IdempotencyTest {
             orders.pay("7", runs::incrementAndGet);
             assertThat(reads).hasNegativeValue();
 
-            service.jdbc().update("DELETE FROM assent_branch");
+            List.of("assent_branch", "assent_key")
+                    .forEach(table -> service.jdbc().update("DELETE FROM " + table));
             assertThatThrownBy(() -> orders.pay("7", runs::incrementAndGet))
                     .isInstanceOf(HeuristicCompletionException.class)
                     .hasStackTraceContaining("the database of \"shop\" does not have it");
@@ -342,11 +353,13 @@ class IdempotencyTest {
     }
 
     @Test
-    void serviceWithoutANameDoesNotAcceptACommitInWhichItHadNoBranch() {
+    void serviceWithoutANameAcceptsOnlyACommitOfWhichItsDatabaseHasATrace() {
         withUnnamedParticipant(application -> {
             Orders orders = application.getBean(Orders.class);
             orders.pay("7", runs::incrementAndGet);
+            orders.pay("7", runs::incrementAndGet);
 
+            JdbcService.of(application).jdbc().update("DELETE FROM assent_key");
             assertThatThrownBy(() -> orders.pay("7", runs::incrementAndGet))
                     .hasMessageContaining("spring.application.name");
             assertThat(runs).hasValue(1);

@@ -47,6 +47,8 @@ final class FakeLraCoordinator implements AutoCloseable {
     /** What runs before each of the next sagas starts. */
     final Queue<Runnable> beforeStart = new ConcurrentLinkedQueue<>();
 
+    final List<String> resumptionReports = new CopyOnWriteArrayList<>();
+
     private final List<Lra> sagas = new CopyOnWriteArrayList<>();
 
     /** The query of each link's compensation. */
@@ -105,6 +107,10 @@ final class FakeLraCoordinator implements AutoCloseable {
                         exchange,
                         new Answer(
                                 200, String.valueOf(exchange.getRequestHeaders().get(SagaContext.HEADER)))));
+        server.createContext("/v1/resumptions", exchange -> {
+            resumptionReports.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            respond(exchange, new Answer(200, "{\"retentionMillis\":1}", "application/json"));
+        });
         server.createContext("/broken", exchange -> respond(exchange, new Answer(500, "broken")));
         server.createContext("/truncated", exchange -> {
             try (exchange) {

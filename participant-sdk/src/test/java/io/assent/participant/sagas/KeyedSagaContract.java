@@ -2,24 +2,39 @@ package io.assent.participant.sagas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.action.ActionContext;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.jdbc.dialect.DialectSelector;
+import io.assent.participant.internal.saga.SagaKeyTable;
 import io.assent.participant.internal.saga.SagaKeys;
+import io.assent.participant.internal.saga.SagaObserver;
+import io.assent.participant.internal.saga.SagaResumer;
 import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaAlreadyClosedException;
 import io.assent.participant.saga.SagaDefinition;
+import io.assent.participant.saga.SagaInProgressException;
 import io.assent.participant.sagas.FakeLraCoordinator.Lra;
 import io.assent.participant.sagas.Hotel.Script;
+import io.assent.participant.sagas.Hotel.Stay;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +43,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.http.ResponseEntity;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** Tests the table of the sagas' idempotency keys, on each database engine. */
@@ -38,6 +55,14 @@ abstract class KeyedSagaContract extends HotelFixture {
     static final Script MUST_NOT_RUN = () -> {
         throw new AssertionError("The work has run");
     };
+
+    static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+    /** What the next executions of {@link Trips#tour} do. Any further one succeeds. */
+    static final Queue<Callable<ResponseEntity<String>>> TOURS = new ConcurrentLinkedQueue<>();
+
+    /** The guest and the tenant of each of those executions. */
+    static final List<String> TOURISTS = new CopyOnWriteArrayList<>();
 
     static class Trips {
 
@@ -59,16 +84,85 @@ abstract class KeyedSagaContract extends HotelFixture {
 
         @Saga(idempotencyKey = "#trip", fingerprint = "#nights")
         public void stay(String trip, int nights) {}
+
+        @Saga(idempotencyKey = "#trip", storeResult = true, finalFor = SoldOutException.class)
+        public Stay reserve(String trip, Callable<Stay> work) throws Exception {
+            return work.call();
+        }
+
+        @Saga(name = "tour", idempotencyKey = "#trip", autoResume = true, finalFor = SoldOutException.class)
+        public ResponseEntity<String> tour(@Nullable String trip, Stay stay) throws Exception {
+            TOURISTS.add(stay.guest() + " of " + TENANT.get());
+            return Objects.requireNonNullElse(
+                            TOURS.poll(), (Callable<ResponseEntity<String>>) () -> ResponseEntity.ok("booked"))
+                    .call();
+        }
+    }
+
+    static class SoldOutException extends Exception {
+        SoldOutException(String message) {
+            super(message);
+        }
+    }
+
+    /** Carries the {@link #TENANT} to a resumed call. */
+    static class Tenants implements ActionContext {
+        @Override
+        public @Nullable String capture() {
+            return TENANT.get();
+        }
+
+        @Override
+        public void runWith(String value, Runnable call) {
+            TENANT.set(value);
+            try {
+                call.run();
+            } finally {
+                TENANT.remove();
+            }
+        }
+    }
+
+    /** Leaves each attempt to {@link #resume}. */
+    static class NoScans implements SagaObserver {
+        @Override
+        public boolean resumesInBackground() {
+            return false;
+        }
     }
 
     @Override
     void customize(SpringApplicationBuilder application) {
-        application.sources(Trips.class).properties("spring.application.name=agency");
+        application.sources(Trips.class, Tenants.class, NoScans.class).properties("spring.application.name=agency");
     }
 
     @AfterEach
     void deleteKeys() {
         hotel.update("DELETE FROM assent_saga_key");
+        TOURS.clear();
+        TOURISTS.clear();
+    }
+
+    int resume() {
+        return service.getBean(SagaResumer.class).resumeAllNow();
+    }
+
+    /** Calls {@link Trips#tour}, whose first execution fails after a step. With {@code crash}, its saga stays active. */
+    Lra failTour(@Nullable String key, boolean crash) {
+        TOURS.add(() -> {
+            steps.room(ADA);
+            coordinator.current().rejection = crash ? 403 : 0;
+            throw new IOException("no flight \0 \ud83d\ude80");
+        });
+        assertThatThrownBy(() -> trips().tour(key, ADA))
+                .isInstanceOf(SagaInProgressException.class)
+                .hasCauseInstanceOf(IOException.class);
+        coordinator.last().rejection = 0;
+        return coordinator.last();
+    }
+
+    ResponseEntity<String> bookRoom() throws Exception {
+        return ResponseEntity.ok(steps.room(ADA));
     }
 
     Trips trips() {
@@ -213,5 +307,79 @@ abstract class KeyedSagaContract extends HotelFixture {
 
         assertThat(saga.status).isEqualTo("Closed");
         assertThat(saga.data.values()).singleElement().asString().startsWith("6344d4e7 ");
+    }
+
+    @Test
+    @Tag("S22")
+    void repeatedCallReturnsTheStoredResultOrThrowsTheFinalException() throws Exception {
+        Stay stay = new Stay("zo\u00eb \ud83d\ude80");
+        Callable<Stay> mustNotRun = () -> fail("The work has run");
+        assertThat(trips().reserve("booked", () -> stay)).isEqualTo(stay);
+        assertFails(
+                "full \ud83d\ude80\nhouse",
+                () -> trips().reserve("rejected", () -> {
+                    steps.room(ADA);
+                    throw new SoldOutException("full \ud83d\ude80\nhouse");
+                }));
+        Lra cancelled = coordinator.last();
+
+        assertThat(trips().reserve("booked", mustNotRun)).isEqualTo(stay);
+        assertThatThrownBy(() -> trips().reserve("rejected", mustNotRun))
+                .isExactlyInstanceOf(SoldOutException.class)
+                .hasMessage("full \ud83d\ude80\nhouse");
+        assertThat(coordinator.last()).isSameAs(cancelled);
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("S23")
+    void serviceFinishesACallWithItsArgumentsAndContext(boolean crash) {
+        TENANT.set("acme");
+        Lra first = failTour(null, crash);
+        TENANT.remove();
+        TOURS.add(this::bookRoom);
+
+        assertThat(resume()).isEqualTo(1);
+
+        assertThat(first.status).isEqualTo(crash ? "Closed" : "Cancelled");
+        assertThat(TOURISTS).containsExactly("ada of acme", "ada of acme");
+        assertThat(guests(hotel)).containsExactly("ada");
+        assertThat(resume()).isZero();
+        assertThat(hotel.queryForList("SELECT argument_json FROM assent_saga_key", String.class))
+                .containsOnlyNulls();
+    }
+
+    @Test
+    void leaseIsOnTheDatabasesClockInEpochMilliseconds() throws Exception {
+        close("ada");
+
+        assertThat(hotel.queryForObject("SELECT running_at - check_at FROM assent_saga_key", Long.class))
+                .as("The difference from the process's clock, which no time zone may cause")
+                .isBetween(-600_000L, 600_000L);
+    }
+
+    @Test
+    void tableOfTheFirstFormatIsExtendedAndKeepsItsRows() throws Exception {
+        DataSource database = Objects.requireNonNull(hotel.getDataSource());
+        Dialect dialect = Objects.requireNonNull(hotel.execute((ConnectionCallback<Dialect>) DialectSelector::of));
+        hotel.execute("DROP TABLE assent_saga_key");
+        new ResourceDatabasePopulator(
+                        new ClassPathResource("io/assent/participant/schema/" + dialect.name() + "-saga-keys.sql"),
+                        new ClassPathResource("stored/saga-key.sql"))
+                .execute(database);
+        assertThatThrownBy(() -> Schema.VALIDATE.apply(database, dialect, SagaKeyTable.EXTENSION))
+                .isInstanceOfSatisfying(
+                        StartupRefusedException.class,
+                        refusal -> assertThat(refusal.action()).contains(dialect.name() + "-saga-keys-2.sql"));
+
+        for (Schema mode : List.of(Schema.CREATE, Schema.CREATE, Schema.VALIDATE)) {
+            mode.apply(database, dialect, SagaKeyTable.EXTENSION);
+        }
+
+        Lra closed = coordinator.add(storedSagas().getFirst());
+        closed.status = "Closed";
+        sagas.executeWithoutResult(TRIP.withIdempotencyKey("trip-1", "ada"), () -> fail("The work has run"));
+        coordinator.forget(closed);
     }
 }

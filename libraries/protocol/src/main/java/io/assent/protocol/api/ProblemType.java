@@ -50,7 +50,7 @@ public enum ProblemType {
     EXPIRED("expired", 410, "Transaction outcome expired"),
     /** The request body or one of its lists exceeds a limit. */
     TOO_LARGE("too-large", 413, "Request too large"),
-    /** The idempotency key was already used with a different request body. */
+    /** The idempotency key was already used with other fields or another fingerprint. */
     IDEMPOTENCY_CONFLICT("idempotency-conflict", 422, "Idempotency key already used"),
     /** The node is overloaded. The request had no effect, and can be retried unchanged. */
     OVERLOADED("overloaded", 429, "Server overloaded"),

@@ -3,7 +3,7 @@ package io.assent.participant.internal.initiator;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.Propagation;
-import io.assent.participant.internal.advice.IdempotencyKey;
+import io.assent.participant.internal.value.ResultCodec;
 import io.assent.protocol.Protocol;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
@@ -57,7 +57,7 @@ final class ConfiguredTemplate extends DistributedTransactionTemplate {
     @Override
     public DistributedTransactionTemplate withIdempotencyKey(@Nullable String key, @Nullable String fingerprint) {
         return new ConfiguredTemplate(
-                transactions, settings, key == null ? null : new IdempotencyKey(key, fingerprint));
+                transactions, settings, key == null ? null : new IdempotencyKey(key, fingerprint, null));
     }
 
     private DistributedTransactionTemplate with(
@@ -77,8 +77,22 @@ final class ConfiguredTemplate extends DistributedTransactionTemplate {
 
     @Override
     public <T extends @Nullable Object> T execute(Callback<T> callback) {
+        return execute(key, callback);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T executeAndStore(Class<T> resultType, Callback<T> callback) {
+        return execute(
+                key == null
+                        ? null
+                        : new IdempotencyKey(
+                                key.value(), key.fingerprint(), ResultCodec.ofCall(resultType, settings.name())),
+                callback);
+    }
+
+    private <T extends @Nullable Object> T execute(@Nullable IdempotencyKey callKey, Callback<T> callback) {
         try {
-            return transactions.run(settings, key, callback::doInTransaction);
+            return transactions.run(settings, callKey, callback::doInTransaction);
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {

@@ -4,7 +4,6 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.Propagation;
-import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.context.WriteWatch;
@@ -32,7 +31,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <ol>
  *   <li>{@link #initiateOutermost} waits until the service admits another initiating thread. A thread that is already
  *       in a distributed transaction skips this step.
- *   <li>{@link #initiate} creates the context and the observation.
+ *   <li>{@link #initiate} checks any idempotency key, and creates the context.
+ *   <li>{@link #runObserved} creates the observation.
  *   <li>{@link #runBound} binds the context to the thread.
  *   <li>{@link #runAndComplete} commits or aborts after the work.
  *   <li>{@link #runInLocalScope} sets up the thread for the service's own branches, and runs the work.
@@ -133,17 +133,46 @@ record CoordinatedRunner(
         }
     }
 
+    @SuppressWarnings({"unchecked", "NullAway"}) // A stored result is read as the type that the work declares.
     private <T extends @Nullable Object> T initiate(
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
         rejectInsideLocalTransaction(settings);
-        TransactionContext context = key == null ? contextThatBeginsOnFirstUse(settings) : beginWithKey(settings, key);
+        if (key == null) {
+            return runObserved(contextThatBeginsOnFirstUse(settings), settings, work, () -> {});
+        }
+        // The transaction begins before the work, because the work must not run if the key has already committed.
+        KeyedTransaction keyed =
+                new KeyedTransaction(coordinators, local, beginRequest(settings), key, settings.timeout());
+        return switch (keyed.begin()) {
+            case KeyedTransaction.Committed earlier -> (T) keyed.resultOf(earlier);
+            case KeyedTransaction.Begun(TransactionId id) -> {
+                TransactionContext context = contextOf(id, settings);
+                yield runObserved(
+                        context, settings, in -> keyed.returned(work.run(in)), () -> keyed.beforePrepare(context));
+            }
+        };
+    }
+
+    /**
+     * Runs the work and completes its transaction, within an observation.
+     *
+     * @param beforePrepare runs after all of the application's work, unless the transaction is rollback-only
+     */
+    private <T extends @Nullable Object> T runObserved(
+            TransactionContext context,
+            TransactionSettings settings,
+            DistributedTransactions.Work<T> work,
+            Runnable beforePrepare)
+            throws Throwable {
+        TransactionCompletion completion =
+                new TransactionCompletion(coordinators, local, observations, context, initiator, beforePrepare);
         Observation observation = Observation.createNotStarted("assent.transaction", observations)
                 .contextualName("transaction " + settings.name())
                 .lowCardinalityKeyValue("protocol", settings.protocol().name().toLowerCase(Locale.ROOT));
         return observation.observeChecked(() -> {
             try {
-                return runBound(context, settings, work);
+                return runBound(context, settings, work, completion);
             } finally {
                 context.idIfBegun()
                         .ifPresent(id -> observation.highCardinalityKeyValue("assent.transaction.id", id.toString()));
@@ -159,10 +188,7 @@ record CoordinatedRunner(
         });
     }
 
-    /** Begins the transaction before the work, because the work must not run if the key has already committed. */
-    private TransactionContext beginWithKey(TransactionSettings settings, IdempotencyKey key) {
-        TransactionId id =
-                new KeyedTransactions(coordinators, local).begin(beginRequest(settings), key, settings.timeout());
+    private static TransactionContext contextOf(TransactionId id, TransactionSettings settings) {
         InitiatorLog.began(settings, id);
         TransactionContext context = newContext(settings, () -> id);
         // The first call of id() starts the timeout, which thus excludes any wait for a transaction with the same key.
@@ -176,10 +202,11 @@ record CoordinatedRunner(
 
     /** Binds the transaction to this thread until it has ended, and then runs the callbacks for its outcome. */
     private <T extends @Nullable Object> T runBound(
-            TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
+            TransactionContext context,
+            TransactionSettings settings,
+            DistributedTransactions.Work<T> work,
+            TransactionCompletion completion)
             throws Throwable {
-        TransactionCompletion completion =
-                new TransactionCompletion(coordinators, local, observations, context, initiator);
         TransactionContext.Scope bound = context.bind();
         try {
             return runAndComplete(context, settings, work, completion);

@@ -3,7 +3,6 @@ package io.assent.participant.internal.initiator;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
-import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.RollbackOnlyBridge;
@@ -11,6 +10,7 @@ import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.advice.TransactionalInvoker;
 import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.value.ResultCodec;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -18,15 +18,20 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -50,6 +55,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
             TransactionSettings settings,
             @Nullable IdempotencyKeyExpression key,
             @Nullable IdempotencyKeyExpression fingerprint,
+            @Nullable ResultCodec result,
             @Nullable LabelExpressions labels,
             TransactionalInvoker invoker) {
 
@@ -58,7 +64,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
             String value = key == null ? null : key.key(invocation);
             return value == null
                     ? null
-                    : new IdempotencyKey(value, fingerprint == null ? null : fingerprint.text(invocation));
+                    : new IdempotencyKey(value, fingerprint == null ? null : fingerprint.text(invocation), result);
         }
     }
 
@@ -125,7 +131,37 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                 annotation.labels().length == 0 ? null : LabelExpressions.parse(annotation.labels(), specific);
         RollbackOnlyBridge bridge = new RollbackOnlyBridge(name, ClassUtils.getQualifiedMethodName(specific, type));
         TransactionalInvoker invoker = spring.invoker(bridge, TransactionDefinition.withDefaults(), rollbackOn);
-        return new AnnotatedMethod(settings, key, fingerprint, labels, invoker);
+        ResultCodec result = annotation.storeResult() ? resultCodec(specific, type, key != null, name) : null;
+        return new AnnotatedMethod(settings, key, fingerprint, result, labels, invoker);
+    }
+
+    private static ResultCodec resultCodec(Method method, Class<?> type, boolean hasKey, String name) {
+        if (!hasKey || method.getReturnType() == void.class || Future.class.isAssignableFrom(method.getReturnType())) {
+            throw new IllegalStateException(name + " has storeResult, which needs an idempotencyKey and a result that"
+                    + " is not a future. Add those, or remove the attribute.");
+        }
+        return ResultCodec.ofCall(GenericTypeResolver.resolveType(method.getGenericReturnType(), type), name);
+    }
+
+    /** Returns whether a method of a bean declares an idempotency key. This method instantiates no bean. */
+    public static boolean isKeyDeclared(ListableBeanFactory beans) {
+        return Stream.of(beans.getBeanNamesForType(Object.class, true, false))
+                .<Class<?>>flatMap(bean -> Stream.ofNullable(beans.getType(bean, false)))
+                .map(ClassUtils::getUserClass)
+                .anyMatch(DistributedTransactionInterceptor::declaresKey);
+    }
+
+    private static boolean declaresKey(Class<?> type) {
+        try {
+            return AnnotationPointcuts.DISTRIBUTED.getClassFilter().matches(type)
+                    && Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type))
+                            .map(method ->
+                                    AnnotatedElementUtils.findMergedAnnotation(method, DistributedTransactional.class))
+                            .anyMatch(found ->
+                                    found != null && !found.idempotencyKey().isEmpty());
+        } catch (IllegalStateException | NoClassDefFoundError e) {
+            return false; // The class belongs to a library with optional dependencies.
+        }
     }
 
     /** Aborts the transaction, regardless of the rollback rules, if the result represents unfinished work. */

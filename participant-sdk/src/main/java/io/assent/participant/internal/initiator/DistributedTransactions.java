@@ -6,7 +6,6 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.initiator.Propagation;
-import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.participant.internal.state.LocalBranches;
 import io.assent.protocol.Protocol;

@@ -3,7 +3,6 @@ package io.assent.participant.internal.initiator;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.Propagation;
-import io.assent.participant.internal.advice.IdempotencyKey;
 import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;

@@ -65,6 +65,15 @@ final class MixedOutcomes {
                         + " each environment its own coordinators.");
     }
 
+    /** Creates the exception for a repeated call whose first attempt has committed only in this service's database. */
+    static RuntimeException onlyInDatabase(TransactionId transaction) {
+        return mixedOutcome(
+                transaction.toString(),
+                "aborted",
+                "but this service's database has committed it with this idempotency key. The work was not run. An"
+                        + " operator must reconcile the services' data.");
+    }
+
     private static RuntimeException mixedOutcome(String transaction, String outcome, String detail) {
         return new HeuristicCompletionException(
                 HeuristicCompletionException.STATE_MIXED,

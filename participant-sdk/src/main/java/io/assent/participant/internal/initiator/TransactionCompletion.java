@@ -57,6 +57,9 @@ final class TransactionCompletion {
     private final ContextState state;
     private final InitiatorCallbacks callbacks;
 
+    /** Stores the idempotency key, if there is one. An exception aborts the transaction. */
+    private final Runnable beforePrepare;
+
     /** The service's name in the messages that operators see. */
     private final String initiator;
 
@@ -74,7 +77,9 @@ final class TransactionCompletion {
             LocalBranches local,
             ObservationRegistry observations,
             TransactionContext context,
-            @Nullable String initiator) {
+            @Nullable String initiator,
+            Runnable beforePrepare) {
+        this.beforePrepare = beforePrepare;
         this.initiator = initiator == null || initiator.isEmpty() ? "initiator" : initiator;
         this.coordinators = coordinators;
         this.local = local;
@@ -135,6 +140,9 @@ final class TransactionCompletion {
         abortAndThrowIfDeadlockVictim(/* failure= */ null);
         callbacks.beforeCompletion();
         state.outgoing().abortIfInFlight();
+        if (!context.isRollbackOnly()) {
+            beforePrepare.run();
+        }
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
             prepareOwnBranches();
         }

@@ -1,6 +1,5 @@
 package io.assent.participant.internal.initiator;
 
-import io.assent.participant.internal.advice.IdempotencyKey;
 import org.jspecify.annotations.Nullable;
 
 /** A strategy for running work in a transaction, with the contract of {@link DistributedTransactions}. */

@@ -8,13 +8,17 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
@@ -53,20 +57,30 @@ public enum Schema {
     public static final Tables ACTION_TABLES =
             new Tables("-actions.sql", List.of("assent_action", "assent_action_result"));
 
+    /** The table that only an initiator with idempotency keys needs. */
+    public static final Tables KEY_TABLES = new Tables("-keys.sql", List.of("assent_key"));
+
     /**
-     * The tables that one script creates.
+     * The tables that one script creates or extends.
      *
      * @param suffix the part of the script's file name that follows the dialect's name
+     * @param addedColumn a column that the script adds to an existing table, or null if the script creates the tables
      * @param prefix the quoted name of the tables' database schema and a dot, or empty for the connection's schema
      */
-    public record Tables(String suffix, List<String> names, String prefix) {
+    public record Tables(
+            String suffix, List<String> names, @Nullable String addedColumn, String prefix) {
 
         public Tables(String suffix, List<String> names) {
-            this(suffix, names, "");
+            this(suffix, names, null, "");
+        }
+
+        /** Describes the script that adds this column, and possibly others, to the only one of these tables. */
+        public Tables extension(String scriptSuffix, String column) {
+            return new Tables(scriptSuffix, names, column, prefix);
         }
 
         public Tables withPrefix(String schemaPrefix) {
-            return new Tables(suffix, names, schemaPrefix);
+            return new Tables(suffix, names, addedColumn, schemaPrefix);
         }
 
         String script(Dialect dialect) {
@@ -110,6 +124,10 @@ public enum Schema {
     }
 
     private static void create(Connection connection, Dialect dialect, Tables tables) throws SQLException {
+        if (tables.addedColumn() != null && tablesExist(connection, dialect, tables)) {
+            rollBack(connection);
+            return; // Not every engine has ADD COLUMN IF NOT EXISTS.
+        }
         // On PostgreSQL, the script fails if another instance creates one of its tables at the same time. That can
         // happen once for each table, so the script is retried as often.
         for (int retriesLeft = tables.names().size(); ; retriesLeft--) {
@@ -129,7 +147,7 @@ public enum Schema {
                 if (retriesLeft == 0) {
                     throw new StartupRefusedException(
                             "Unable to create the participant's tables: " + e.getMostSpecificCause(),
-                            "Grant the database user permission to create tables, or run the script classpath:"
+                            "Grant the database user permission to create and alter tables, or run the script classpath:"
                                     + tables.script(dialect)
                                     + " and set assent.participant.schema=validate. A schema that"
                                     + " assent.participant.table-schema names must exist.");
@@ -154,10 +172,10 @@ public enum Schema {
         }
     }
 
-    /** Returns whether the {@link #BRANCH_TABLES} exist, because a participant or a migration tool has created them. */
-    public static boolean existsIn(DataSource dataSource, Dialect dialect, String prefix) throws SQLException {
+    /** Returns whether the tables exist, because a participant or a migration tool has created them. */
+    public static boolean existsIn(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            boolean found = tablesExist(connection, dialect, BRANCH_TABLES.withPrefix(prefix));
+            boolean found = tablesExist(connection, dialect, tables);
             rollBack(connection);
             return found;
         }
@@ -168,7 +186,7 @@ public enum Schema {
         rollBack(connection); // After a failed script, PostgreSQL rejects all further statements of the transaction.
         try {
             for (String table : tables.names()) {
-                if (!exists(connection, dialect, tables.prefix() + table)) {
+                if (!exists(connection, dialect, tables.prefix() + table) || lacksColumn(connection, tables, table)) {
                     return false;
                 }
             }
@@ -191,6 +209,22 @@ public enum Schema {
         }
         requireReadable(connection, table);
         return true;
+    }
+
+    private static boolean lacksColumn(Connection connection, Tables tables, String table) throws SQLException {
+        if (tables.addedColumn() == null) {
+            return false;
+        }
+        try (Statement statement = connection.createStatement();
+                ResultSet none = statement.executeQuery("SELECT * FROM " + tables.prefix() + table + " WHERE 1 = 0")) {
+            ResultSetMetaData columns = none.getMetaData();
+            for (int i = 1; i <= columns.getColumnCount(); i++) {
+                if (columns.getColumnName(i).equalsIgnoreCase(tables.addedColumn())) {
+                    return false;
+                }
+            }
+            return true;
+        }
     }
 
     private static void rollBack(Connection connection) throws SQLException {
@@ -235,14 +269,20 @@ public enum Schema {
     }
 
     private static void validate(Connection connection, Dialect dialect, Tables tables) {
+        String remedy =
+                "Run the script classpath:" + tables.script(dialect) + ", or set assent.participant.schema=create.";
         for (String table : tables.names()) {
             try {
                 requireReadable(connection, tables.prefix() + table);
+                if (lacksColumn(connection, tables, table)) {
+                    throw new StartupRefusedException(
+                            "The participant's table " + table + " lacks the column " + tables.addedColumn() + ".",
+                            remedy);
+                }
             } catch (SQLException e) {
                 throw new StartupRefusedException(
                         "The participant's table " + table + " is missing or cannot be read (" + e.getMessage() + ").",
-                        "Run the script classpath:" + tables.script(dialect)
-                                + ", or set assent.participant.schema=create.");
+                        remedy);
             }
         }
     }

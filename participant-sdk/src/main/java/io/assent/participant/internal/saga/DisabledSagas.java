@@ -27,6 +27,12 @@ public final class DisabledSagas implements Sagas {
     }
 
     @Override
+    public <T extends @Nullable Object> T executeAndStore(
+            SagaDefinition definition, Class<T> resultType, Supplier<T> work) {
+        throw disabled();
+    }
+
+    @Override
     public void close(String saga) {
         throw disabled();
     }

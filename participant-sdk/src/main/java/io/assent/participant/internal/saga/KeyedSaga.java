@@ -1,11 +1,18 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.internal.concurrent.Interrupts;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.saga.SagaKeyResolver.Admitted;
 import io.assent.participant.internal.saga.SagaKeyResolver.AlreadyClosed;
+import io.assent.participant.internal.saga.SagaKeyResolver.AlreadyRejected;
+import io.assent.participant.internal.saga.SagaKeyResolver.Resolution;
+import io.assent.participant.internal.saga.SagaKeyResolver.Withdrawn;
+import io.assent.participant.internal.saga.SagaKeyTable.Row;
+import io.assent.participant.internal.value.ResultCodec;
 import io.assent.participant.saga.SagaAlreadyClosedException;
 import io.assent.participant.saga.SagaContext;
-import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.SagaEndedException;
+import io.assent.participant.saga.SagaInProgressException;
 import io.assent.participant.saga.SagaOutcomeUnknownException;
 import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.SagaStatus;
@@ -13,6 +20,9 @@ import io.assent.participant.saga.Sagas;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +40,9 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * if one execution has seen every step of all executions (rule S19). If the executions differ, the saga is cancelled,
  * and the next call starts a new one.
  *
+ * <p>Before it closes the saga, or cancels it for a final exception, an execution stores its {@link SagaOutcome}. The
+ * first outcome of a saga applies to all of its calls (rule S22).
+ *
  * <p>An instance is confined to the calling thread.
  */
 final class KeyedSaga implements SagaLifecycle {
@@ -37,104 +50,203 @@ final class KeyedSaga implements SagaLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(KeyedSaga.class);
 
     private final LraClient client;
-    private final SagaDefinition definition;
+    private final KeyedCall call;
+    private final SagaKeys keys;
+    private final String key;
+
+    /** The saga in which this call's work runs, and its lease. Null unless this call has begun an execution. */
+    private @Nullable Execution execution;
+
+    /** The text of the work's result, if that is to be stored. */
+    private @Nullable String resultText;
+
+    /** Whether other calls should not wait for the lease, as when the saga may still be active after a failure. */
+    private boolean givesUpLease;
+
+    /** Whether this call's own exception is the key's final outcome. */
+    private boolean hasRejected;
 
     /**
-     * Makes other calls with the key wait before they resume the saga. Null unless this call has begun an execution.
+     * How another call has ended the operation, once that is known. {@link #begin} finds that out before the work runs,
+     * and {@link #end} and {@link #storeOutcome} if it has happened while the work was running.
      */
-    private SagaKeys.@Nullable Lease lease;
+    private @Nullable Resolution endedByAnother;
 
-    /** Whether the saga may still be active, because the request to close or cancel it has an unknown outcome. */
-    private boolean mayBeActive;
-
-    /**
-     * The key's saga, once it is known that another call has closed it. {@link #begin} finds that out before the work
-     * runs, and {@link #end} if the saga has closed while the work was running.
-     */
-    private @Nullable SagaContext closedByAnother;
-
-    /** How a call ends if another call has closed the key's saga. The other call's result is not stored. */
-    enum IfAlreadyClosed {
-
-        /** Throws {@link SagaAlreadyClosedException}, because the caller expects a result. */
-        THROW,
-
-        /** Succeeds, because the caller expects none. */
-        RETURN_NULL
-    }
+    private record Execution(SagaContext saga, SagaKeys.Lease lease) {}
 
     /**
-     * Thrown by {@link #begin} so that the {@link SagaScope} does not run the work. {@link #runInScope} catches it, so
-     * the application never sees it.
+     * Thrown by {@link #begin} so that the {@link SagaScope} does not run the work. {@link #run} catches it, so the
+     * application never sees it.
      */
     private static final class SkipWork extends RuntimeException {
 
         SkipWork() {
-            super("The saga has already closed", null, true, false);
+            super("The call has already ended", null, true, false);
         }
     }
 
-    KeyedSaga(SagaLifecycle sagas, SagaDefinition definition) {
+    KeyedSaga(SagaLifecycle sagas, KeyedCall call) {
         if (!(sagas instanceof LraClient own)) {
-            throw new IllegalStateException("The saga \"" + definition.name() + "\" has an idempotency key, which"
-                    + " needs a coordinator and the SDK's own Sagas bean. Remove assent.enabled=false and any"
-                    + " replacement of that bean, and use @AssentTest in a test.");
+            throw new IllegalStateException(
+                    "The saga \"" + call.definition().name() + "\" has an idempotency key, which"
+                            + " needs a coordinator and the SDK's own Sagas bean. Remove assent.enabled=false and any"
+                            + " replacement of that bean, and use @AssentTest in a test.");
         }
         this.client = own;
-        this.definition = definition;
+        this.call = call;
+        this.keys = own.keys();
+        String repeated = call.repeatedKey();
+        this.key = repeated != null
+                ? repeated
+                : keys.hashOf(Objects.requireNonNull(call.definition().idempotencyKey()));
     }
 
     /**
-     * Runs the work in the key's saga, and returns its result. If another call has closed that saga, before or during
-     * this call, the operation has already succeeded. This call then ends as {@code ifClosed} says, even if its own
-     * work has failed.
+     * Runs the work in the key's saga, and returns its result. If another call has ended the operation, before or
+     * during this call, this call ends in the same way, even if its own work has failed.
      */
-    <T extends @Nullable Object, E extends Throwable> @Nullable T run(
-            SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError, IfAlreadyClosed ifClosed) throws E {
-        T result;
+    @SuppressWarnings("unchecked") // Each exception is unchecked, or has a type that the work has thrown.
+    <E extends Throwable> @Nullable Object run(
+            SagaScope.Work<@Nullable Object, E> work, Predicate<@Nullable Object> isError) throws E {
+        Object result = null;
         try {
-            result = runInScope(work, isError);
+            result = SagaScope.of(call.definition(), SagaPropagation.NESTED)
+                    .<@Nullable Object, Throwable>run(this, () -> execute(work, isError), isError);
+        } catch (Throwable failure) {
+            if (endedByAnother == null || failure instanceof Error) {
+                throw (E) afterFailure(failure);
+            }
+            if (execution != null) {
+                LOG.info("An execution has failed, but another has ended its saga: saga={}", execution.saga(), failure);
+            }
         } finally {
             endLease();
         }
-        if (closedByAnother == null) {
-            return result;
+        return switch (endedByAnother) {
+            case AlreadyClosed(Row row) -> resultOfAnother(row);
+            case AlreadyRejected(Row row, SagaOutcome.Rejected rejection) -> {
+                finishQuietly(row.isWaiting(), row.saga());
+                throw (E) call.finalExceptions().recreate(rejection);
+            }
+            case Withdrawn _ -> throw new SagaEndedException("The call has ended, and is not repeated.");
+            case null, default -> ownResult(result, isError);
+        };
+    }
+
+    private @Nullable Object execute(SagaScope.Work<@Nullable Object, ?> work, Predicate<@Nullable Object> isError)
+            throws Throwable {
+        Object result;
+        try {
+            result = work.run();
+        } catch (Throwable failure) {
+            if (call.finalExceptions().include(failure.getClass())) {
+                reject(failure);
+            }
+            throw failure;
         }
-        if (ifClosed == IfAlreadyClosed.THROW) {
-            throw new SagaAlreadyClosedException("The saga " + closedByAnother + " has already closed with this"
-                    + " idempotency key, and its result is not available. Catch this exception and report success.");
+        ResultCodec codec = call.result();
+        if (codec != null && !isError.test(result)) {
+            resultText = codec.write(result);
         }
-        return null;
+        return result;
     }
 
     /**
-     * Runs the scope, which calls {@link #begin}, the work, and then {@link #closeChecked} or {@link #cancel}. If those
-     * have set {@link #closedByAnother}, this method suppresses any exception, and its result has no meaning.
+     * Stores a final exception, unless the saga has ended or the application is stopping. A step that comes too late
+     * for its saga fails with status 409, which the application can mistake for a rejection.
      */
-    private <T extends @Nullable Object, E extends Throwable> @Nullable T runInScope(
-            SagaScope.Work<T, E> work, Predicate<@Nullable Object> isError) throws E {
+    private void reject(Throwable failure) {
+        SagaContext saga = Objects.requireNonNull(execution).saga();
         try {
-            return SagaScope.of(definition, SagaPropagation.NESTED).run(this, work, isError);
-        } catch (Throwable failure) {
-            if (closedByAnother == null || failure instanceof Error) {
-                throw failure;
+            hasRejected = !keys.isStopping()
+                    && client.requests().statusOfKey(saga).equals(Optional.of(SagaStatus.ACTIVE))
+                    && keys.table().storeOutcome(key, saga, SagaOutcome.Rejected.of(failure));
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to store a final exception, so a repeated call may run again: saga={}", saga, e);
+        }
+    }
+
+    /** Returns the exception for the caller. If the service will repeat the call, that must not suggest a failure. */
+    private Throwable afterFailure(Throwable failure) {
+        if (execution == null) {
+            return failure;
+        }
+        SagaContext saga = execution.saga();
+        if (hasRejected) {
+            finishQuietly(isWaiting() && !givesUpLease, saga);
+            return failure;
+        }
+        givesUpLease |= isWaiting(); // A call without a live lease is listed as waiting.
+        if (call.arguments() == null) {
+            return failure;
+        }
+        try {
+            Interrupts.postponed(() -> {
+                keys.postpone(key, failure);
+                return failure; // The result is unused.
+            });
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to schedule a saga, which is resumed when its lease has expired: saga={}", saga, e);
+        }
+        return failure instanceof Error
+                ? failure
+                : new SagaInProgressException(
+                        "An attempt of the saga \"" + call.definition().name() + "\" (" + saga + ") has failed, and the"
+                                + " service will repeat it by itself. Report the call as accepted. If the cause rejects"
+                                + " it for good, list that exception in finalFor.",
+                        failure);
+    }
+
+    private boolean isWaiting() {
+        return call.arguments() != null || call.isRepeatedByService();
+    }
+
+    private @Nullable Object ownResult(@Nullable Object result, Predicate<@Nullable Object> isError) {
+        SagaContext saga = Objects.requireNonNull(execution).saga();
+        if (isWaiting() && isError.test(result)) {
+            // The caller must not receive an error while the service could still repeat the call.
+            try {
+                keys.waitingCalls().finishDurably(key, saga);
+            } catch (RuntimeException e) {
+                throw new SagaInProgressException(
+                        "The saga " + saga + " has responded with an error, but the service may repeat it.", e);
             }
-            boolean workHasRun = lease != null; // Otherwise begin() has thrown SkipWork.
-            if (workHasRun) {
-                LOG.info("An execution has failed, but another has closed its saga: saga={}", closedByAnother, failure);
-            }
+            LOG.info("A saga has responded with an error, so its call is not repeated: saga={}", saga);
+        } else {
+            finishQuietly(isWaiting(), saga);
+        }
+        return result;
+    }
+
+    private @Nullable Object resultOfAnother(Row row) {
+        finishQuietly(row.isWaiting(), row.saga());
+        ResultCodec codec = call.result();
+        if (!call.expectsResult()) {
             return null;
+        }
+        if (codec != null && row.outcome() instanceof SagaOutcome.Returned(var _, String text) && text != null) {
+            return codec.read(text);
+        }
+        throw new SagaAlreadyClosedException("The saga " + row.saga() + " has already closed with this idempotency"
+                + " key, and its result is not stored. Catch this exception and report success.");
+    }
+
+    /** Ends a waiting call whose outcome is stored. After a failure, the service's next attempt finds that outcome. */
+    private void finishQuietly(boolean isWaiting, SagaContext saga) {
+        try {
+            if (isWaiting) {
+                keys.waitingCalls().finish(key, saga);
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to mark a saga's call as ended, which the service repeats later: saga={}", saga, e);
         }
     }
 
     private void endLease() {
-        if (lease == null) {
-            return;
-        }
-        if (mayBeActive) {
-            lease.expireNow();
-        } else {
-            lease.stopRenewing();
+        if (execution != null && givesUpLease) {
+            execution.lease().expireNow();
+        } else if (execution != null) {
+            execution.lease().stopRenewing();
         }
     }
 
@@ -145,29 +257,28 @@ final class KeyedSaga implements SagaLifecycle {
 
     /**
      * Finds or starts the key's saga, and begins an execution in it. The scope takes the arguments from the same
-     * {@link #definition} that this object has.
+     * definition that this object has.
      *
-     * @throws SkipWork if another call has closed that saga
+     * @throws SkipWork if another call has ended the operation
      */
     @Override
-    public SagaContext begin(String name, @Nullable String key, Duration timeout) {
+    public SagaContext begin(String name, @Nullable String businessKey, Duration timeout) {
         rejectEnclosingSaga(name);
         LraClient.checkStart(name, timeout, /* parent= */ null);
-        SagaKeys keys = client.keys();
-        SagaKeyResolver resolver = new SagaKeyResolver(keys, client.requests(), definition);
-        return switch (resolver.resolve()) {
-            case Admitted admitted -> {
-                SagaContext saga = admitted.row().saga();
-                lease = keys.beginLease(admitted.row());
-                client.observer().entered(saga);
-                yield saga;
-            }
-            case AlreadyClosed closed -> {
-                closedByAnother = closed.saga();
-                client.observer().entered(closed.saga());
-                throw new SkipWork();
-            }
-        };
+        Resolution resolution = new SagaKeyResolver(keys, client.requests(), call, key).resolve();
+        if (resolution instanceof Admitted(SagaContext saga)) {
+            execution = new Execution(saga, keys.beginLease(key, saga));
+            client.observer().entered(saga);
+            return saga;
+        }
+        switch (resolution) {
+            case AlreadyClosed closed -> client.observer().entered(closed.row().saga());
+            case AlreadyRejected rejected ->
+                client.observer().entered(rejected.row().saga());
+            default -> {}
+        }
+        endedByAnother = resolution;
+        throw new SkipWork();
     }
 
     private static void rejectEnclosingSaga(String name) {
@@ -197,7 +308,8 @@ final class KeyedSaga implements SagaLifecycle {
         if (certain != null) {
             throw client.cancelBecause(saga, certain);
         }
-        return switch (client.requests().closeStrictly(saga, receipts)) {
+        Row adopted = storeOutcome(saga, work).orElse(null);
+        SagaStatus status = switch (client.requests().closeStrictly(saga, receipts)) {
             case LraRequests.Ended ended -> ended.status();
             case LraRequests.HiddenStep step ->
                 throw client.cancelBecause(saga, step.participant().explainMissingReceiptWithKey(doubts));
@@ -205,6 +317,50 @@ final class KeyedSaga implements SagaLifecycle {
                 throw client.cancelBecause(saga, step.participant().explainSurplus());
             case LraRequests.Unchecked unchecked -> throw client.cancelBecause(saga, explain(unchecked));
         };
+        if (adopted != null && status.isClosed()) {
+            endedByAnother = new AlreadyClosed(adopted);
+        }
+        return status;
+    }
+
+    /**
+     * Stores that the work has returned. If that conflicts with the outcome of another execution, cancels the saga and
+     * throws.
+     *
+     * @return the row, if it has another execution's result that this call must return too
+     */
+    private Optional<Row> storeOutcome(SagaContext saga, SagaWork work) {
+        String steps = resultText == null
+                ? ""
+                : SagaKeys.hash(String.join(" ", new TreeSet<>(work.receipts().all())));
+        Row row;
+        try {
+            boolean isFirst = keys.table().storeOutcome(key, saga, new SagaOutcome.Returned(steps, resultText));
+            row = isFirst ? null : findRow(saga).orElse(null);
+        } catch (RuntimeException e) {
+            LraClient.cancelQuietly(() -> cancel(saga, "exception", FailureText.of(e)), saga, e);
+            throw e;
+        }
+        return switch (row == null ? null : row.outcome()) {
+            case SagaOutcome.Returned first
+            when first.result() != null && !first.steps().equals(steps) ->
+                throw client.cancelBecause(
+                        saga,
+                        Doubt.certainOf(
+                                "an earlier execution has stored its result after other steps",
+                                "Repeat the call, which then runs in a new saga."));
+            case SagaOutcome.Returned first -> first.result() == null ? Optional.empty() : Optional.ofNullable(row);
+            case SagaOutcome.Rejected rejection -> {
+                client.cancel(saga, "exception", "An execution has failed with a final exception");
+                endedByAnother = new AlreadyRejected(Objects.requireNonNull(row), rejection);
+                throw new SkipWork();
+            }
+            case null -> Optional.empty(); // Unless this execution was first, the saga is cancelled or its key freed.
+        };
+    }
+
+    private Optional<Row> findRow(SagaContext saga) {
+        return keys.table().find(key).filter(row -> row.saga().id().equals(saga.id()));
     }
 
     private static Doubt explain(LraRequests.Unchecked unchecked) {
@@ -213,9 +369,15 @@ final class KeyedSaga implements SagaLifecycle {
                 "Upgrade the coordinators, and let any proxy forward the route strict-close.");
     }
 
+    /** Cancels the saga, unless the shutdown may have caused the failure. Another instance can then resume it. */
     @Override
     public void cancel(SagaContext saga, String cause, String text) {
-        end(saga, () -> client.cancel(saga, cause, text));
+        if (keys.isStopping() && !hasRejected && cause.equals("exception")) {
+            givesUpLease = true;
+            LOG.info("The application is stopping, and leaves a saga to be resumed: saga={}", saga);
+        } else {
+            end(saga, () -> client.cancel(saga, cause, text));
+        }
     }
 
     /** Runs a request that closes or cancels the saga, and notes for {@link #run} how that has ended. */
@@ -223,16 +385,16 @@ final class KeyedSaga implements SagaLifecycle {
         try {
             request.run();
         } catch (SagaEndedException closed) {
-            // The request tried to cancel the saga, but found it closed. That counts as a success only if the saga has
-            // had another execution, which may have closed it. If this is the only execution, a participant has closed
-            // the saga early, and the later steps are missing.
-            boolean onlyExecution = lease != null && !lease.hasOtherExecutions();
-            if (onlyExecution) {
+            // The request tried to cancel the saga, but found it closed. That counts as a success only if another
+            // execution has returned. Otherwise a participant has closed the saga early, and later steps are missing.
+            Row row = findRow(saga).filter(Row::mayHaveReturned).orElse(null);
+            if (row == null) {
+                givesUpLease = true; // Lets a repeated call fail without waiting for the lease.
                 throw closed;
             }
-            closedByAnother = saga;
+            endedByAnother = new AlreadyClosed(row);
         } catch (SagaOutcomeUnknownException e) {
-            mayBeActive = true;
+            givesUpLease = true;
             throw e;
         }
     }

@@ -7,9 +7,9 @@ import io.assent.participant.internal.context.ThreadBinding;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.Doubt.Subject;
-import io.assent.participant.internal.saga.KeyedSaga.IfAlreadyClosed;
 import io.assent.participant.internal.saga.LraRequests.CloseResult;
 import io.assent.participant.internal.saga.TrackedCall.Success;
+import io.assent.participant.internal.value.ResultCodec;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaDefinition;
@@ -148,27 +148,33 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // With THROW, the result is null only if the work has returned null.
     public <T extends @Nullable Object> T execute(SagaDefinition definition, Supplier<T> work) {
-        return execute(definition, work, IfAlreadyClosed.THROW);
+        return execute(KeyedCall.of(definition, /* expectsResult= */ true, null), work);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T executeAndStore(
+            SagaDefinition definition, Class<T> resultType, Supplier<T> work) {
+        ResultCodec result = ResultCodec.ofCall(resultType, definition.name());
+        return execute(KeyedCall.of(definition, /* expectsResult= */ true, result), work);
     }
 
     @Override
     public void executeWithoutResult(SagaDefinition definition, Runnable work) {
-        Supplier<Boolean> action = () -> {
+        Supplier<@Nullable Void> action = () -> {
             work.run();
-            return true;
+            return null;
         };
-        execute(definition, action, IfAlreadyClosed.RETURN_NULL);
+        this.<@Nullable Void>execute(KeyedCall.of(definition, /* expectsResult= */ false, null), action);
     }
 
-    private <T extends @Nullable Object> @Nullable T execute(
-            SagaDefinition definition, Supplier<T> work, IfAlreadyClosed ifClosed) {
-        return definition.idempotencyKey() == null
-                ? SagaScope.of(definition, SagaPropagation.NESTED)
-                        .<T, RuntimeException>run(this, work::get, SagaScope.failsOnlyByThrowing())
-                : new KeyedSaga(this, definition)
-                        .<T, RuntimeException>run(work::get, SagaScope.failsOnlyByThrowing(), ifClosed);
+    @SuppressWarnings({"unchecked", "NullAway"}) // The result is the work's own, or is read as its declared type.
+    private <T extends @Nullable Object> T execute(KeyedCall call, Supplier<T> work) {
+        if (call.definition().idempotencyKey() == null) {
+            return SagaScope.of(call.definition(), SagaPropagation.NESTED)
+                    .<T, RuntimeException>run(this, work::get, SagaScope.failsOnlyByThrowing());
+        }
+        return (T) new KeyedSaga(this, call).<RuntimeException>run(work::get, SagaScope.failsOnlyByThrowing());
     }
 
     @Override

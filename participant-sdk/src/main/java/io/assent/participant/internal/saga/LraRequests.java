@@ -231,6 +231,10 @@ record LraRequests(TextRequests requests) {
         return Optional.of(statusIn(reply).orElseThrow(() -> rejected("report the status of the saga " + saga, reply)));
     }
 
+    boolean isCancelledByOperator(SagaContext saga) {
+        return LraHeaders.REASON_OPERATOR.equals(requestStatus(saga, Map.of()).reason());
+    }
+
     private Reply requestStatus(SagaContext saga, Map<String, String> headers) {
         String target = Urls.expand(LraPaths.STATUS, saga.id());
         return requests.send(new Request(HttpMethod.GET, target, headers, /* essential= */ false));

@@ -1,34 +1,23 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.advice.AnnotationPointcuts;
-import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.saga.KeyedSaga.IfAlreadyClosed;
+import io.assent.participant.internal.value.CallerContext;
 import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaDefinition;
-import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.Sagas;
-import java.lang.reflect.Method;
-import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.convert.DurationStyle;
-import org.springframework.expression.ParseException;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.StringValueResolver;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -38,82 +27,8 @@ import org.springframework.util.function.SingletonSupplier;
 public final class SagaInterceptor implements MethodInterceptor {
 
     private final Supplier<SagaLifecycle> sagas;
-    private final MethodCache<Settings> settings;
-
-    /**
-     * The settings of one method, with placeholders resolved.
-     *
-     * @param key the expression of the business key, by which operators find the saga
-     * @param signature the parameter types of an overloaded method that uses the default saga name, otherwise null. It
-     *     precedes the declared fingerprint
-     * @param returnsFuture whether the method has {@code @Async} and returns a future
-     */
-    record Settings(
-            String name,
-            @Nullable IdempotencyKeyExpression key,
-            @Nullable IdempotencyKeyExpression idempotencyKey,
-            @Nullable IdempotencyKeyExpression fingerprint,
-            @Nullable String signature,
-            Duration timeout,
-            SagaPropagation propagation,
-            boolean returnsFuture) {
-
-        static Settings of(Saga annotation, Class<?> type, Method method, StringValueResolver placeholders) {
-            String name =
-                    annotation.name().isEmpty() ? type.getSimpleName() + "." + method.getName() : annotation.name();
-            Duration timeout =
-                    DurationStyle.detectAndParse(String.valueOf(placeholders.resolveStringValue(annotation.timeout())));
-            LraClient.checkSettings(name, timeout);
-            Method specific = AopUtils.getMostSpecificMethod(method, type);
-            if (!annotation.idempotencyKey().isEmpty() && annotation.propagation() == SagaPropagation.MANDATORY) {
-                throw new IllegalArgumentException("A nested saga cannot have an idempotency key, because its parent"
-                        + " could cancel it after it has closed. Give the key to the top-level saga.");
-            }
-            return new Settings(
-                    name,
-                    parse(annotation.key(), specific),
-                    parse(annotation.idempotencyKey(), specific),
-                    IdempotencyKeyExpression.ofFingerprint(
-                            annotation.fingerprint(),
-                            !annotation.idempotencyKey().isEmpty(),
-                            specific),
-                    annotation.name().isEmpty() ? signatureIfOverloaded(type, specific) : null,
-                    timeout,
-                    annotation.propagation(),
-                    AnnotationPointcuts.isAsyncWithFuture(type, specific));
-        }
-
-        /**
-         * Returns the parameter types of an overloaded method, or null for any other method. Overloads share their
-         * default saga name. Without a fingerprint, a call would therefore count as done once another overload has
-         * closed a saga with the same idempotency key.
-         */
-        private static @Nullable String signatureIfOverloaded(Class<?> type, Method method) {
-            long namesakes = SagaMethods.annotatedMethods(ClassUtils.getUserClass(type)).stream()
-                    .filter(other -> other.getName().equals(method.getName()))
-                    .count();
-            return namesakes > 1 ? Arrays.toString(method.getParameterTypes()) : null;
-        }
-
-        private static @Nullable IdempotencyKeyExpression parse(String key, Method method) {
-            try {
-                return key.isEmpty() ? null : new IdempotencyKeyExpression(key, method);
-            } catch (ParseException e) {
-                throw new IllegalArgumentException("The key must be a SpEL expression: " + e.getMessage(), e);
-            }
-        }
-
-        SagaDefinition definitionOf(MethodInvocation invocation) {
-            String request = Stream.of(signature, fingerprint == null ? null : fingerprint.text(invocation))
-                    .filter(Objects::nonNull)
-                    .collect(Collectors.joining("\n"));
-            return SagaDefinition.of(name, timeout)
-                    .withKey(key == null ? null : key.text(invocation))
-                    .withIdempotencyKey(
-                            idempotencyKey == null ? null : idempotencyKey.key(invocation),
-                            request.isEmpty() ? null : request);
-        }
-    }
+    private final MethodCache<SagaSettings> settings;
+    private final CallerContext callerContext;
 
     /**
      * Creates the advice.
@@ -123,7 +38,8 @@ public final class SagaInterceptor implements MethodInterceptor {
      */
     public SagaInterceptor(Supplier<Sagas> sagas, ConfigurableListableBeanFactory beans) {
         this.sagas = SingletonSupplier.of(() -> SagaLifecycle.of(sagas.get()));
-        this.settings = new MethodCache<>(invocation -> Settings.of(
+        this.callerContext = new CallerContext(beans);
+        this.settings = new MethodCache<>(invocation -> SagaSettings.of(
                 AnnotationPointcuts.require(invocation, Saga.class),
                 SpringTransactions.targetClass(invocation),
                 invocation.getMethod(),
@@ -132,10 +48,12 @@ public final class SagaInterceptor implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        Settings config = settings.get(invocation);
+        SagaSettings config = settings.get(invocation);
         Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
         SagaScope.Work<@Nullable Object, Throwable> work = () -> {
-            Object returned = MethodOutcomes.proceedUnchecked(invocation);
+            Object returned = config.arguments() == null
+                    ? MethodOutcomes.proceedUnchecked(invocation)
+                    : RepeatedCall.outside(() -> MethodOutcomes.proceedUnchecked(invocation));
             Object result = config.returnsFuture() && returned instanceof Future<?> future ? await(future) : returned;
             // If an aspect of the application has swallowed the method's exception, the saga must not close. An error
             // response needs no such check, because it cancels the saga anyway.
@@ -144,15 +62,29 @@ public final class SagaInterceptor implements MethodInterceptor {
             }
             return result;
         };
-        SagaDefinition definition = config.definitionOf(invocation);
-        Object result = definition.idempotencyKey() == null
-                ? SagaScope.of(definition, config.propagation()).run(sagas.get(), work, isError)
-                : new KeyedSaga(sagas.get(), definition).run(work, isError, ifAlreadyClosed(invocation.getMethod()));
+        KeyedCall call = keyedCallOf(invocation, config);
+        Object result = call.definition().idempotencyKey() == null
+                ? SagaScope.of(call.definition(), config.propagation()).run(sagas.get(), work, isError)
+                : new KeyedSaga(sagas.get(), call).run(work, isError);
         return config.returnsFuture() ? CompletableFuture.completedFuture(result) : result;
     }
 
-    private static IfAlreadyClosed ifAlreadyClosed(Method method) {
-        return method.getReturnType() == void.class ? IfAlreadyClosed.RETURN_NULL : IfAlreadyClosed.THROW;
+    private KeyedCall keyedCallOf(MethodInvocation invocation, SagaSettings config) {
+        SagaDefinition definition = config.definitionOf(invocation);
+        StepArguments stored = config.arguments();
+        if (stored != null && definition.idempotencyKey() == null) {
+            definition = definition.withIdempotencyKey(UUID.randomUUID().toString());
+        }
+        String repeatedKey = stored == null ? null : RepeatedCall.keyOf(config.name());
+        return new KeyedCall(
+                definition,
+                invocation.getMethod().getReturnType() != void.class,
+                config.result(),
+                config.finalExceptions(),
+                stored == null || repeatedKey != null
+                        ? null
+                        : callerContext.prependTo(stored.write(invocation.getArguments())),
+                repeatedKey);
     }
 
     /**

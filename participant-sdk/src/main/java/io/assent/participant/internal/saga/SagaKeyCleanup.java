@@ -36,7 +36,7 @@ record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
         /** The saga has finished, and the coordinators will forget it when their retention has passed. */
         RETAINED,
 
-        /** The saga is running or needs an operator, or its outcome is unknown. */
+        /** The saga is running, waits to be resumed or needs an operator, or its outcome is unknown. */
         UNFINISHED
     }
 
@@ -80,6 +80,9 @@ record SagaKeyCleanup(SagaKeyTable table, LraRequests requests) {
     }
 
     private Finding check(Row row) {
+        if (row.isWaiting()) {
+            return Finding.UNFINISHED;
+        }
         try {
             return requests.statusOfKey(row.saga())
                     .map(status -> status == SagaStatus.CLOSED || status == SagaStatus.CANCELLED

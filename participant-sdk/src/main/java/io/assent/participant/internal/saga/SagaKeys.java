@@ -3,18 +3,19 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.concurrent.Interrupts;
+import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.jdbc.Schema;
-import io.assent.participant.internal.saga.SagaKeyTable.Row;
+import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.Sha256;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +37,6 @@ public final class SagaKeys implements AutoCloseable {
 
     private static final int RENEWALS_PER_LEASE = 4;
 
-    /** The time that an execution stores when it gives up its saga. It is so old that the lease expires at once. */
-    private static final long GIVEN_UP = 0;
-
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final Logger LOG = LoggerFactory.getLogger(SagaKeys.class);
@@ -48,7 +46,7 @@ public final class SagaKeys implements AutoCloseable {
     private final @Nullable String application;
     private final RequestSessions sessions;
     private final SagaKeyCleanup cleanup;
-    private final Duration leaseTime;
+    private final BooleanSupplier isStopping;
     private final Duration renewalInterval;
 
     /** One for each thread that is running a saga with a key. */
@@ -59,28 +57,25 @@ public final class SagaKeys implements AutoCloseable {
 
     private boolean started;
 
+    /** Runs when an execution of this instance has left a call waiting. */
+    private volatile Runnable onPostponed = () -> {};
+
     /** The lease of one execution. Most executions end before its first renewal. */
     final class Lease {
 
-        private final Row row;
+        private final String key;
+        private final SagaContext saga;
         private final Deadline firstRenewal = Deadline.in(renewalInterval);
 
-        private Lease(Row row) {
-            this.row = row;
+        private Lease(String key, SagaContext saga) {
+            this.key = key;
+            this.saga = saga;
         }
 
         private void renewIfDue() {
             if (firstRenewal.isOver()) {
-                storeRunningAt(Instant.now().toEpochMilli());
+                store(() -> table.renew(key, saga));
             }
-        }
-
-        /** Returns whether the saga has had more than one execution. Each resumption is recorded before it runs. */
-        boolean hasOtherExecutions() {
-            sessions.releaseConnections();
-            return table.find(row.key())
-                    .filter(current -> current.url().equals(row.url()) && current.resumptions() > 0)
-                    .isPresent();
         }
 
         void stopRenewing() {
@@ -90,16 +85,15 @@ public final class SagaKeys implements AutoCloseable {
         /** Gives up a saga that may still be active, so that the next call can resume it without waiting. */
         void expireNow() {
             stopRenewing();
-            sessions.releaseConnections();
-            Interrupts.postponed(() -> storeRunningAt(GIVEN_UP));
+            Interrupts.postponed(() -> store(() -> table().giveUp(key, saga)));
         }
 
-        private boolean storeRunningAt(long runningAt) {
+        private boolean store(Runnable update) {
             try {
-                table.setRunningAt(row, runningAt);
+                update.run();
                 return true;
             } catch (RuntimeException e) {
-                LOG.warn("Failed to update the lease of a saga with an idempotency key: saga={}", row.saga(), e);
+                LOG.warn("Failed to update the lease of a saga with an idempotency key: saga={}", saga, e);
                 return false;
             }
         }
@@ -111,21 +105,23 @@ public final class SagaKeys implements AutoCloseable {
      *
      * @param tableCreation creates or validates the table
      * @param application the name that scopes the keys, or null
+     * @param isStopping whether the application is shutting down, and the grace period for its requests has ended
      */
     public SagaKeys(
             SagaKeyTable table,
             Consumer<Schema.Tables> tableCreation,
             LraClient coordinators,
             @Nullable String application,
-            Supplier<OrmSupport> orm) {
+            Supplier<OrmSupport> orm,
+            BooleanSupplier isStopping) {
+        this.isStopping = isStopping;
         this.tableCreation = tableCreation;
         this.table = table;
         this.application = application;
         // With hasSteps false, no connection would be released. The key table needs one even if there are no steps.
         this.sessions = new RequestSessions(orm, /* hasSteps= */ () -> true);
         this.cleanup = new SagaKeyCleanup(table, coordinators.requests());
-        this.leaseTime = coordinators.requests().timeout();
-        this.renewalInterval = leaseTime.dividedBy(RENEWALS_PER_LEASE);
+        this.renewalInterval = table.leaseTime().dividedBy(RENEWALS_PER_LEASE);
     }
 
     /** Prepares the table and starts the background work, unless an earlier call has done so. */
@@ -133,7 +129,7 @@ public final class SagaKeys implements AutoCloseable {
         if (started) {
             return;
         }
-        tableCreation.accept(SagaKeyTable.SCHEMA);
+        SagaKeyTable.SCHEMA.forEach(tableCreation);
         repeat(() -> leases.forEach(Lease::renewIfDue), renewalInterval);
         repeat(this::deleteForgotten, CLEANUP_INTERVAL);
         started = true;
@@ -164,12 +160,30 @@ public final class SagaKeys implements AutoCloseable {
 
     /** Returns how long after the last renewal of its lease a saga counts as abandoned. */
     Duration leaseTime() {
-        return leaseTime;
+        return table.leaseTime();
+    }
+
+    boolean isStopping() {
+        return isStopping.getAsBoolean();
+    }
+
+    WaitingCalls waitingCalls() {
+        return new WaitingCalls(table());
+    }
+
+    /** Schedules the repetition of an application's call whose first attempt has failed. */
+    void postpone(String key, Throwable failure) {
+        waitingCalls().postpone(key, 1, FailureText.of(failure));
+        onPostponed.run();
+    }
+
+    void onPostponed(Runnable listener) {
+        onPostponed = listener;
     }
 
     /** Begins to renew the lease of a row that the caller has just written. */
-    Lease beginLease(Row row) {
-        Lease lease = new Lease(row);
+    Lease beginLease(String key, SagaContext saga) {
+        Lease lease = new Lease(key, saga);
         leases.add(lease);
         return lease;
     }
@@ -186,7 +200,10 @@ public final class SagaKeys implements AutoCloseable {
         }
     }
 
-    /** Stops the background work without an interrupt, which would make H2 close the database file. */
+    /**
+     * Stops the background work without an interrupt, which would make H2 close the database file. Another instance can
+     * then resume the sagas that are still running here.
+     */
     @Override
     public void close() {
         scheduler.shutdown();
@@ -195,5 +212,6 @@ public final class SagaKeys implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        leases.forEach(Lease::expireNow);
     }
 }

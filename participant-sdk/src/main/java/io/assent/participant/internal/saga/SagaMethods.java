@@ -74,7 +74,12 @@ public final class SagaMethods {
         return isDeclared(SAGAS, List.of(type))
                 && annotatedMethods(ClassUtils.getUserClass(type)).stream()
                         .map(method -> AnnotatedElementUtils.findMergedAnnotation(method, Saga.class))
-                        .anyMatch(saga -> saga != null && !saga.idempotencyKey().isEmpty());
+                        .anyMatch(saga -> saga != null && hasKey(saga));
+    }
+
+    /** Returns whether calls of the method can have an idempotency key. */
+    static boolean hasKey(Saga saga) {
+        return !saga.idempotencyKey().isEmpty() || saga.autoResume();
     }
 
     private static boolean isDeclared(Pointcut annotated, List<Class<?>> types) {

@@ -8,6 +8,11 @@ public interface SagaObserver {
     /** Observes nothing. */
     SagaObserver NONE = new SagaObserver() {};
 
+    /** Returns whether the service looks for waiting calls by itself. A test resumes them at a point of its choice. */
+    default boolean resumesInBackground() {
+        return true;
+    }
+
     /** Called when this service has started or resumed the saga, or is about to run a step in it. */
     default void entered(SagaContext saga) {}
 

@@ -3,6 +3,7 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.saga.StepArguments.Form;
 import io.assent.participant.internal.saga.StepSignature.Binding;
+import io.assent.participant.internal.value.ResultCodec;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -129,15 +130,15 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
                 throw misfit(wanted, stored);
             }
         }
-        StepResult takenResult = match.binding().result();
+        ResultCodec takenResult = match.binding().result();
         if (takenResult != null) {
             requireResultFits(takenResult, stored, taken);
         }
     }
 
-    private void requireResultFits(StepResult takenResult, List<StoredParameter> stored, List<StoredParameter> taken) {
+    private void requireResultFits(ResultCodec takenResult, List<StoredParameter> stored, List<StoredParameter> taken) {
         StoredParameter last = compensation.parameters().getLast();
-        StepResult result = step.result();
+        ResultCodec result = step.result();
         if (!result.hasDeclaredType()
                 || !takenResult.value().type().equals(result.value().type())) {
             throw misfit(last, stored);
@@ -157,7 +158,7 @@ record SignatureMatcher(StepSignature step, StepSignature compensation) {
     }
 
     private StartupRefusedException misfit(StoredParameter wanted, List<StoredParameter> stored) {
-        StepResult result = step.result();
+        ResultCodec result = step.result();
         String available = stored.stream()
                 .map(value -> value.codec().type().toCanonical() + " " + value.name())
                 .collect(Collectors.joining(", ", "(", ")"));

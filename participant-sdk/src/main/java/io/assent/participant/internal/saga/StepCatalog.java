@@ -3,6 +3,7 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.saga.StepSignature.Binding;
+import io.assent.participant.internal.value.ResultCodec;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.SagaStep;
 import java.util.Map;
@@ -26,6 +27,7 @@ public final class StepCatalog {
      */
     private final Map<BeanMethod, Binding> bindings;
 
+    private final Map<String, ResumableMethod> resumable;
     private final @Nullable String anyAnnotatedClass;
     private final boolean hasIdempotencyKeys;
 
@@ -39,11 +41,11 @@ public final class StepCatalog {
             String name,
             @Nullable IdempotencyKeyExpression key,
             StepArguments arguments,
-            StepResult result,
+            ResultCodec result,
             Binding binding) {
 
-        StepResult.Reader resultReader() {
-            return binding.result() == null ? StepResult.Reader.RETRY_ONLY : StepResult.Reader.COMPENSATION;
+        ResultCodec.Reader resultReader() {
+            return binding.result() == null ? ResultCodec.Reader.RETRY_ONLY : ResultCodec.Reader.COMPENSATION;
         }
     }
 
@@ -61,6 +63,7 @@ public final class StepCatalog {
         this.steps = found.steps();
         this.compensations = found.compensations();
         this.bindings = found.bindings();
+        this.resumable = found.resumable();
         this.anyAnnotatedClass = found.anyAnnotatedClass();
         this.hasIdempotencyKeys = found.hasIdempotencyKeys();
     }
@@ -81,6 +84,10 @@ public final class StepCatalog {
     /** Returns whether a saga method declares an idempotency key, so that the application needs the table of keys. */
     public boolean hasIdempotencyKeys() {
         return hasIdempotencyKeys;
+    }
+
+    Optional<ResumableMethod> resumable(String saga) {
+        return Optional.ofNullable(resumable.get(saga));
     }
 
     Optional<Step> step(String name) {

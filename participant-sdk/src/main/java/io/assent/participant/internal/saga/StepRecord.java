@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.internal.value.StoredResult;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.Sha256;
 import java.net.URLDecoder;

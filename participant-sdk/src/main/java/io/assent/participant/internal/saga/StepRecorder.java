@@ -4,6 +4,8 @@ import io.assent.participant.internal.jdbc.TenantWatch;
 import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.value.CallerContext;
 import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.internal.value.ResultCodec;
+import io.assent.participant.internal.value.StoredResult;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaException;
 import io.assent.protocol.saga.EquivalentStep;
@@ -225,7 +227,7 @@ final class StepRecorder {
             MethodInvocation invocation,
             StoredResult result,
             BiFunction<JsonCodec, @Nullable Object, String> writer) {
-        boolean takesResult = call.step.resultReader() == StepResult.Reader.COMPENSATION;
+        boolean takesResult = call.step.resultReader() == ResultCodec.Reader.COMPENSATION;
         return call.step
                 .arguments()
                 .findUnseenChange(

@@ -55,6 +55,7 @@ final class StepScanner {
     private final Map<String, Step> steps = new HashMap<>();
     private final Map<String, StepSignature> compensations = new HashMap<>();
     private final Map<BeanMethod, StepSignature.Binding> bindings = new HashMap<>();
+    private final Map<String, ResumableMethod> resumable = new HashMap<>();
     private final List<StartupRefusedException> mistakes = new ArrayList<>();
     private @Nullable String annotatedClass;
     private boolean hasIdempotencyKeys;
@@ -65,6 +66,7 @@ final class StepScanner {
      * @param steps the steps, by name
      * @param compensations the compensations, under each step name that they list, even if that step no longer exists
      * @param bindings for each compensation, the arguments and result that it takes from one of its existing steps
+     * @param resumable the saga methods whose calls the service finishes by itself, by the name of their saga
      * @param anyAnnotatedClass the name of a class with a saga annotation, or null if there is none
      * @param hasIdempotencyKeys whether a saga method declares an idempotency key
      */
@@ -72,6 +74,7 @@ final class StepScanner {
             Map<String, Step> steps,
             Map<String, StepSignature> compensations,
             Map<BeanMethod, StepSignature.Binding> bindings,
+            Map<String, ResumableMethod> resumable,
             @Nullable String anyAnnotatedClass,
             boolean hasIdempotencyKeys) {}
 
@@ -100,7 +103,7 @@ final class StepScanner {
         }
         stepMethods.forEach((name, source) -> collectMistake(() -> pairWithCompensation(name, source)));
         throwMistakes();
-        return new Findings(steps, compensations, bindings, annotatedClass, hasIdempotencyKeys);
+        return new Findings(steps, compensations, bindings, resumable, annotatedClass, hasIdempotencyKeys);
     }
 
     private void throwMistakes() {
@@ -159,13 +162,21 @@ final class StepScanner {
     }
 
     private void addSaga(BeanMethod source, Saga saga) {
-        hasIdempotencyKeys |= !saga.idempotencyKey().isEmpty();
+        hasIdempotencyKeys |= SagaMethods.hasKey(saga);
         try {
             // Creating the settings validates them.
-            SagaInterceptor.Settings _ =
-                    SagaInterceptor.Settings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);
+            SagaSettings settings = SagaSettings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);
+            StepArguments arguments = settings.arguments();
+            if (arguments != null && resumable.put(settings.name(), new ResumableMethod(source, arguments)) != null) {
+                mistakes.add(source.unusable(
+                        "has autoResume, and shares the saga name \"" + settings.name()
+                                + "\" with another method or bean",
+                        "Give each method its own name, and declare its bean once."));
+            }
         } catch (IllegalArgumentException e) {
-            mistakes.add(source.unusable("has an invalid name, key or timeout", String.valueOf(e.getMessage())));
+            mistakes.add(source.unusable(
+                    "has an invalid name, key or timeout, or attributes that do not fit",
+                    String.valueOf(e.getMessage())));
         }
     }
 

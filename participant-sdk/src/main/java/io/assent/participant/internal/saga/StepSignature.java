@@ -2,6 +2,8 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.saga.StepArguments.Form;
 import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.internal.value.ResultCodec;
+import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -18,14 +20,14 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param step the name of the step
  */
-record StepSignature(BeanMethod source, String step, List<StoredParameter> parameters, StepResult result) {
+record StepSignature(BeanMethod source, String step, List<StoredParameter> parameters, ResultCodec result) {
 
     /**
      * The stored values that a compensation takes.
      *
      * @param result reads the step's result for the last parameter, or null if the compensation does not take it
      */
-    record Binding(StepArguments arguments, @Nullable StepResult result) {
+    record Binding(StepArguments arguments, @Nullable ResultCodec result) {
 
         /** Returns the arguments of the compensation. */
         @Nullable
@@ -40,25 +42,34 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
     }
 
     static StepSignature of(BeanMethod source, String step, JsonMapper json) {
-        Parameter[] declared = source.method().getParameters();
         String suffix = " of the step \"" + step + "\"";
-        List<StoredParameter> parameters = IntStream.range(0, declared.length)
+        JsonCodec result = codec(source.type(), source.method().getGenericReturnType(), "The result" + suffix, json);
+        return new StepSignature(
+                source, step, parametersOf(source.method(), source.type(), suffix, json), ResultCodec.of(result));
+    }
+
+    /**
+     * Returns all parameters of a bean's method.
+     *
+     * @param suffix names the method in error messages
+     */
+    static List<StoredParameter> parametersOf(Method method, Class<?> bean, String suffix, JsonMapper json) {
+        Parameter[] declared = method.getParameters();
+        return IntStream.range(0, declared.length)
                 .mapToObj(index -> {
                     Parameter parameter = declared[index];
                     String description = "The argument \"" + parameter.getName() + "\"" + suffix;
                     return new StoredParameter(
                             index,
                             parameter,
-                            codec(source, parameter.getParameterizedType(), description, json),
+                            codec(bean, parameter.getParameterizedType(), description, json),
                             /* onlyCompared= */ false);
                 })
                 .toList();
-        JsonCodec result = codec(source, source.method().getGenericReturnType(), "The result" + suffix, json);
-        return new StepSignature(source, step, parameters, StepResult.of(result));
     }
 
-    private static JsonCodec codec(BeanMethod source, Type declared, String description, JsonMapper json) {
-        Type type = GenericTypeResolver.resolveType(declared, source.type());
+    private static JsonCodec codec(Class<?> bean, Type declared, String description, JsonMapper json) {
+        Type type = GenericTypeResolver.resolveType(declared, bean);
         if (type instanceof Class<?> plain) {
             type = plain == void.class ? Void.class : ClassUtils.resolvePrimitiveIfNecessary(plain);
         }
@@ -96,6 +107,6 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
     private Binding bind(Form form, boolean takesResult) {
         return new Binding(
                 new StepArguments(parameters.subList(0, parameters.size() - (takesResult ? 1 : 0)), form),
-                takesResult ? StepResult.of(parameters.getLast().codec()) : null);
+                takesResult ? ResultCodec.of(parameters.getLast().codec()) : null);
     }
 }

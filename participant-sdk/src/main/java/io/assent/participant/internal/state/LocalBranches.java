@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The service's own branches, that is, its work in its own databases. The code that initiates transactions
@@ -105,19 +106,32 @@ public interface LocalBranches {
      */
     default void expectCommit(TransactionId transaction, String participant) {}
 
-    default boolean hasParticipant() {
-        return false;
+    /** Returns the table of idempotency keys, or null if the service has no database. */
+    default @Nullable KeyTable keys() {
+        return null;
     }
 
-    /** Returns whether the participant is one of this service's. */
-    default boolean isOwn(String participant) {
-        return false;
+    /**
+     * Stores an idempotency key after the initiator's work (rule K2). The row is part of the initiator's own branch if
+     * that can write, and otherwise commits at once.
+     *
+     * @return false if another transaction has the key
+     */
+    default boolean storeKey(TransactionContext context, KeyTable.Row row) {
+        return true;
+    }
+
+    /** Returns the IDs of this service's participants. */
+    default List<String> participants() {
+        return List.of();
     }
 
     /** What a participant's database shows of a transaction that has committed. */
     enum StoredCommit {
-        /** The branch has committed or is prepared, or its record has expired. */
-        PRESENT,
+        COMMITTED,
+        PREPARED,
+        /** Any record has expired. */
+        FORGOTTEN,
         MISSING,
         UNREADABLE
     }

@@ -216,7 +216,12 @@ public final class ParticipantDatabase implements AutoCloseable {
 
     /** Returns whether the participant's tables exist. */
     public boolean hasTables() throws SQLException {
-        return Schema.existsIn(pool.spares(), dialect, tablePrefix());
+        return has(Schema.BRANCH_TABLES);
+    }
+
+    /** Returns whether the tables of a feature exist. */
+    public boolean has(Schema.Tables tables) throws SQLException {
+        return Schema.existsIn(pool.spares(), dialect, tables.withPrefix(tablePrefix()));
     }
 
     /** Returns whether the tables of the action journal exist. */

@@ -45,7 +45,7 @@ class SchemaTest {
             other.commit();
             instance.get();
         }
-        assertThat(Schema.existsIn(database, dialect, "")).isTrue();
+        assertThat(Schema.existsIn(database, dialect, Schema.BRANCH_TABLES)).isTrue();
     }
 
     @Test
@@ -79,7 +79,7 @@ class SchemaTest {
             Sql.execute(connection, "SET exit_on_error = on");
             DataSource session = new SingleConnectionDataSource(connection, true);
 
-            assertThat(Schema.existsIn(session, dialect, "")).isFalse();
+            assertThat(Schema.existsIn(session, dialect, Schema.BRANCH_TABLES)).isFalse();
             assertThat(Schema.actionsExistIn(session, dialect, "")).isFalse();
             Schema.CREATE.apply(session, dialect, Schema.ACTION_TABLES);
 

@@ -25,7 +25,8 @@ class ParallelPrepareRoute implements BeanPostProcessor {
         if (!(bean instanceof OwnBranches usual)) {
             return bean;
         }
-        OwnBranches parallel = new OwnBranches(usual.units(), usual.manager(), usual.orm(), usual.admission(), true);
+        OwnBranches parallel =
+                new OwnBranches(usual.units(), usual.manager(), usual.orm(), usual.admission(), true, usual.keys());
         return ProxyFactory.getProxy(LocalBranches.class, new ByRoute(usual, parallel));
     }
 

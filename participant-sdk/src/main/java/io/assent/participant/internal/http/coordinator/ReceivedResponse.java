@@ -4,6 +4,7 @@ import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.internal.http.WireJson;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.transport.ProxyPages;
@@ -63,7 +64,7 @@ record ReceivedResponse(HttpResponse<?> head, String body) {
                     parseRetryAfter(header(HttpHeaders.RETRY_AFTER)),
                     null);
         }
-        return new Response<>(new TextRequests.Reply(status, text, isProblem()), leader());
+        return new Response<>(new TextRequests.Reply(status, text, isProblem(), header(LraHeaders.REASON)), leader());
     }
 
     private static boolean isTransient(int status) {

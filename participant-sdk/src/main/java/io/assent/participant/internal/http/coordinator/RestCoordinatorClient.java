@@ -21,6 +21,7 @@ import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.KeysView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
+import io.assent.protocol.api.ResumptionReport;
 import io.assent.protocol.api.TransactionView;
 import io.assent.protocol.api.VictimsView;
 import io.assent.protocol.api.WaitReport;
@@ -253,6 +254,11 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     @Override
     public void reportActions(ActionReport report, Deadline until) {
         sendReport(ApiPaths.ACTIONS, report, ActionReceiptView.class, until);
+    }
+
+    /** Reports the sagas that wait to be resumed, so that the console shows them. */
+    public void reportResumptions(ResumptionReport report, Deadline until) {
+        sendReport(ApiPaths.RESUMPTIONS, report, ActionReceiptView.class, until);
     }
 
     /** Tries each node once, because the next report replaces this one. A failure does not affect {@link #contact}. */

@@ -5,6 +5,7 @@ import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.coordinator.CoordinatorRetry.Limits;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 
 /** Sends requests without a body to whichever coordinator responds, and returns the responses as text. */
@@ -22,8 +23,17 @@ public final class TextRequests {
      */
     public record Request(HttpMethod method, String target, Map<String, String> headers, boolean essential) {}
 
-    /** A response that a retry would not change. The body of a problem response is reduced to its detail. */
-    public record Reply(int status, String body, boolean isProblem) {}
+    /**
+     * A response that a retry would not change.
+     *
+     * @param body the text, or only the detail of a problem response
+     * @param reason the header that tells why a saga was cancelled, or null
+     */
+    public record Reply(
+            int status,
+            String body,
+            boolean isProblem,
+            @Nullable String reason) {}
 
     TextRequests(RequestRouter router, CoordinatorHttp http, Duration timeout) {
         this.router = router;

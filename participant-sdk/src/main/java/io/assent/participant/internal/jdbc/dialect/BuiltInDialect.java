@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc.dialect;
 import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Optional;
 import javax.sql.XAConnection;
 import javax.transaction.xa.XAResource;
@@ -52,6 +53,14 @@ public interface BuiltInDialect {
      */
     default boolean lacksTable(Connection connection, String table) throws SQLException {
         return false;
+    }
+
+    /**
+     * Returns an SQL expression for the server's time, in milliseconds since the epoch. SQL has no standard one, so the
+     * default is this process's time as a literal.
+     */
+    default String currentMillis() {
+        return Long.toString(Instant.now().toEpochMilli());
     }
 
     /** Returns whether the driver can reconnect by itself, after which it would commit each statement separately. */

@@ -6,7 +6,9 @@ import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.state.BranchMember;
 import io.assent.participant.internal.state.ContextState;
+import io.assent.participant.internal.state.KeyTable;
 import io.assent.participant.internal.state.LocalBranches;
+import io.assent.participant.internal.xa.branch.BranchRead;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
@@ -35,7 +37,8 @@ public record OwnBranches(
         Supplier<@Nullable PlatformTransactionManager> manager,
         OrmSupport orm,
         Function<Duration, Scope> admission,
-        boolean parallelPrepare)
+        boolean parallelPrepare,
+        KeyTable keys)
         implements LocalBranches {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnBranches.class);
@@ -169,19 +172,26 @@ public record OwnBranches(
     }
 
     @Override
-    public boolean hasParticipant() {
-        return units.participants().main().isPresent();
+    public boolean storeKey(TransactionContext context, KeyTable.Row row) {
+        XaParticipant main = units.participants().main().orElseThrow();
+        try (BranchRead branch = main.beginOwnChange(context).orElse(null)) {
+            return branch == null
+                    ? keys.insert(row, null)
+                    : branch.tryChange(() -> keys.insert(row, branch.connection()));
+        }
     }
 
     @Override
-    public boolean isOwn(String participant) {
-        return units.participants().named(participant).isPresent();
+    public List<String> participants() {
+        return units.participants().all().stream().map(XaParticipant::id).toList();
     }
 
     @Override
     public StoredCommit findCommit(TransactionId transaction, String participant) {
         return switch (units.participants().named(participant).orElseThrow().readFacts(transaction)) {
-            case COMMITTED, PREPARED, PRE_COMMITTED, FORGOTTEN -> StoredCommit.PRESENT;
+            case COMMITTED -> StoredCommit.COMMITTED;
+            case PREPARED, PRE_COMMITTED -> StoredCommit.PREPARED;
+            case FORGOTTEN -> StoredCommit.FORGOTTEN;
             case NONE, ABORTED -> StoredCommit.MISSING;
             case UNREADABLE -> StoredCommit.UNREADABLE;
         };

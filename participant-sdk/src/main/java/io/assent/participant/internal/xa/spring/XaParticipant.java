@@ -170,6 +170,18 @@ public final class XaParticipant {
         return read;
     }
 
+    /**
+     * Lends the branch's connection to a change of the SDK's own. Returns empty unless the initiator itself has worked
+     * in the branch, and the branch can still write.
+     */
+    Optional<BranchRead> beginOwnChange(TransactionContext context) {
+        return memberIn(context)
+                .recorded()
+                .flatMap(_ -> branches.find(context.id()))
+                .filter(branch -> branch.work().filter(Work::writing).isPresent())
+                .flatMap(branch -> branch.beginRead(context.deadline()));
+    }
+
     /** Throws if this instance does not know its own URL yet, because a branch's member must contain that URL. */
     void requireEndpoint() {
         String _ = identity.endpoint().get();

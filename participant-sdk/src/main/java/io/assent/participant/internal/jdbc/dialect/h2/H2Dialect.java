@@ -145,6 +145,11 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     }
 
     @Override
+    public String currentMillis() {
+        return "CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000 AS BIGINT)";
+    }
+
+    @Override
     public boolean isDuplicateKey(SQLException failure) {
         return failure.getErrorCode() == DUPLICATE_KEY;
     }

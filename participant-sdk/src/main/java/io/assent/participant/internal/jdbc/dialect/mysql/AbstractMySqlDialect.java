@@ -104,6 +104,11 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     }
 
     @Override
+    public final String currentMillis() {
+        return "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)";
+    }
+
+    @Override
     public final boolean isDuplicateKey(SQLException failure) {
         return failure.getErrorCode() == DUPLICATE_KEY;
     }

@@ -237,6 +237,11 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     @Override
+    public String currentMillis() {
+        return "CAST(EXTRACT(EPOCH FROM pg_catalog.statement_timestamp()) * 1000 AS BIGINT)";
+    }
+
+    @Override
     public boolean isDuplicateKey(SQLException failure) {
         return DUPLICATE_KEY.equals(failure.getSQLState());
     }

@@ -1,18 +1,23 @@
-package io.assent.participant.internal.saga;
+package io.assent.participant.internal.value;
 
-import io.assent.participant.internal.value.JsonCodec;
+import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.ResponseEntity;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Converts the result of a step to and from a {@link StoredResult}. An instance stands for one declared type: the
- * step's return type, or the type of the last parameter of a compensation that takes the result.
+ * Converts the result of a step, or of a call with an idempotency key, to and from a {@link StoredResult}. An instance
+ * stands for one declared type, such as a step's return type, or the type of the parameter in which its compensation
+ * takes the result.
  *
  * <p>One of these two types can be a {@link ResponseEntity} (an <i>entity</i> below) while the other is not. A stored
  * entity can therefore be read as its body, and a plain value as an entity with status 200. An entity is stored as its
@@ -21,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param value converts a plain result, or the body of an entity
  * @param isEntity whether the declared type is {@code ResponseEntity}
  */
-record StepResult(JsonCodec value, boolean isEntity) {
+public record ResultCodec(JsonCodec value, boolean isEntity) {
 
     private static final String STATUS = "status";
 
@@ -29,8 +34,10 @@ record StepResult(JsonCodec value, boolean isEntity) {
     private static final List<String> HEADERS =
             List.of(HttpHeaders.LOCATION, HttpHeaders.CONTENT_TYPE, HttpHeaders.ETAG);
 
+    private static final Supplier<JsonMapper> CALL_MAPPER = SingletonSupplier.of(JsonCodec::newMapper);
+
     /** Who reads a stored result. */
-    enum Reader {
+    public enum Reader {
 
         /** The compensation takes it, so the step fails if its result cannot be restored. */
         COMPENSATION,
@@ -40,23 +47,39 @@ record StepResult(JsonCodec value, boolean isEntity) {
     }
 
     /** Returns the converter for results of the codec's type. */
-    static StepResult of(JsonCodec declared) {
+    public static ResultCodec of(JsonCodec declared) {
         return declared.type().hasRawClass(ResponseEntity.class)
-                ? new StepResult(
+                ? new ResultCodec(
                         new JsonCodec(
                                 declared.json(), declared.type().containedTypeOrUnknown(0), declared.description()),
                         true)
-                : new StepResult(declared, false);
+                : new ResultCodec(declared, false);
+    }
+
+    /** Returns the converter for the result of a transaction or saga with an idempotency key. */
+    public static ResultCodec ofCall(Type declared, String name) {
+        JsonMapper json = CALL_MAPPER.get();
+        Type boxed = declared instanceof Class<?> plain ? ClassUtils.resolvePrimitiveIfNecessary(plain) : declared;
+        return of(new JsonCodec(json, json.constructType(boxed), "The result of \"" + name + "\""));
+    }
+
+    /**
+     * Returns the text from which {@link #read} restores the result.
+     *
+     * @throws IllegalArgumentException if it cannot be restored
+     */
+    public String write(@Nullable Object result) {
+        return writeWith(result, value::write).format();
     }
 
     /**
      * Returns whether the value has a specific type, which is false for {@code Object} and {@code ResponseEntity<?>}.
      */
-    boolean hasDeclaredType() {
+    public boolean hasDeclaredType() {
         return !value.type().isJavaLangObject();
     }
 
-    StoredResult write(@Nullable Object result, Reader reader) {
+    public StoredResult write(@Nullable Object result, Reader reader) {
         return switch (reader) {
             case COMPENSATION -> writeWith(result, value::write);
             case RETRY_ONLY ->
@@ -69,7 +92,7 @@ record StepResult(JsonCodec value, boolean isEntity) {
      * timestamps. The application has not chosen those values, so a loss of precision does not fail the step. They are
      * stored as exactly as JSON allows.
      */
-    StoredResult rewrite(@Nullable Object result, Reader reader, StoredResult beforeFlush) {
+    public StoredResult rewrite(@Nullable Object result, Reader reader, StoredResult beforeFlush) {
         try {
             return beforeFlush.isOmitted() ? beforeFlush : writeWith(result, value::writeApproximately);
         } catch (IllegalArgumentException e) {
@@ -97,8 +120,7 @@ record StepResult(JsonCodec value, boolean isEntity) {
     }
 
     /** Parses the text of a {@link StoredResult}, and returns the result as the declared type. */
-    @Nullable
-    Object read(String text) {
+    public @Nullable Object read(String text) {
         StoredResult stored = StoredResult.parse(text);
         Object body = readValue(stored);
         if (!isEntity) {
