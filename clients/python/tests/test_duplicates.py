@@ -5,18 +5,27 @@ import json
 import os
 import subprocess
 import sys
+from decimal import Decimal
 from typing import Any
 
 import httpx
 import psycopg
 import pytest
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
-from sqlalchemy import NullPool, create_engine
+from sqlalchemy import NullPool, create_engine, event, text
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
-from sqlalchemy.orm import sessionmaker
+from sqlalchemy.orm import scoped_session, sessionmaker
 from support import BETA, COORDINATOR, PROJECT, Counter, identity
 
-from assent import AlreadyCommittedError, Assent, AsyncAssent, HeuristicOutcomeError
+from assent import (
+    AlreadyCommittedError,
+    Assent,
+    AsyncAssent,
+    CoordinatorRefusedError,
+    HeuristicOutcomeError,
+    TransactionAbortedError,
+    UsageError,
+)
 from assent.psycopg import AsyncPsycopg, Psycopg
 from assent.sqlalchemy import AsyncSQLAlchemy, SQLAlchemy
 
@@ -81,6 +90,7 @@ def test_duplicate_succeeds_only_while_the_database_has_the_commit(beta: Assent[
 
     with psycopg.connect(BETA, autocommit=True) as restored:
         restored.execute("delete from assent_branch where transaction_id = %s", [tx.id])
+        restored.execute("delete from assent_key where transaction_id = %s", [tx.id])
 
     assert repeat_with_each_library(beta, counter.id) == {"HeuristicOutcomeError"}
 
@@ -99,3 +109,60 @@ def test_duplicate_waits_for_the_acknowledgements(beta: Assent[Any], counter: Co
         )
         assert repeat(client, counter.id) == "AlreadyCommittedError"
     assert not states
+
+
+def test_key_keeps_its_result_and_fingerprint_when_the_coordinators_lack_it(
+    beta: Assent[Any], counter: Counter
+) -> None:
+    result = {"total": Decimal("0.10"), "items": ("caf\u00e9", "100% 'sure'", None)}
+    with beta.transaction(idempotency_key=counter.id, fingerprint="10") as tx:
+        tx.db.execute(counter.add)
+        tx.store_result(result)
+
+    def restored(request: httpx.Request) -> httpx.Response:
+        assert request.method == "GET"
+        return httpx.Response(410, json={"type": "urn:assent:problem:expired"})
+
+    with ConnectionPool(BETA, min_size=1, open=False) as pool:
+        client = Assent(
+            COORDINATOR, database=Psycopg(pool), transport=lambda: httpx.MockTransport(restored), **identity("beta")
+        )
+        with (
+            pytest.raises(AlreadyCommittedError) as repeated,
+            client.transaction(idempotency_key=counter.id, fingerprint="10"),
+        ):
+            pass
+        with pytest.raises(CoordinatorRefusedError, match="another name or fingerprint"):
+            repeat(client, counter.id)
+    assert (repeated.value.transaction_id, repeated.value.result) == (tx.id, result)
+
+
+def test_result_that_cannot_be_read_back_aborts_even_if_the_error_is_caught(
+    beta: Assent[Any], counter: Counter
+) -> None:
+    with pytest.raises(TransactionAbortedError), beta.transaction(idempotency_key=counter.id) as tx:
+        tx.db.execute(counter.add)
+        with pytest.raises(UsageError, match="no JSON representation"):
+            tx.store_result(object())
+
+    with beta.transaction(idempotency_key=counter.id):
+        pass
+    with pytest.raises(AlreadyCommittedError) as repeated, beta.transaction(idempotency_key=counter.id):
+        pass
+    with pytest.raises(LookupError):
+        _ = repeated.value.result
+    assert counter.values() == [0, 0]
+
+
+def test_key_commits_through_a_session_of_the_thread_that_selects_a_tenant_at_each_begin(counter: Counter) -> None:
+    sessions = scoped_session(sessionmaker(create_engine(ENGINE_URL, poolclass=NullPool)))
+    event.listen(sessions, "after_begin", lambda _, __, bound: bound.exec_driver_sql("SET LOCAL app.tenant = 'north'"))
+    client = Assent(COORDINATOR, database=SQLAlchemy(sessions), **identity("beta"))
+
+    with client.transaction(idempotency_key=counter.id) as tx:
+        tx.store_result(tx.db.scalar(text("SHOW app.tenant")))
+    with pytest.raises(AlreadyCommittedError) as repeated, client.transaction(idempotency_key=counter.id):
+        pass
+    sessions.remove()
+
+    assert repeated.value.result == "north"

@@ -96,13 +96,15 @@ def test_needs_no_server_and_no_routine_and_commits_once_for_a_key(counter: Coun
         def add(divisor: int) -> None:
             client.db.execute(counter.add.replace("py_counter", "public.py_counter"))
             client.db.execute("select 1 / %s", [divisor])
+            client.current.store_result(divisor)
 
         with local_transactions(client):
             with pytest.raises(psycopg.errors.DivisionByZero):
                 add(0)
             add(1)
-            with pytest.raises(AlreadyCommittedError):
-                add(1)
+            with pytest.raises(AlreadyCommittedError) as repeated:
+                add(2)
+    assert repeated.value.result == 1
     assert counter.values() == [1, 0]
 
 

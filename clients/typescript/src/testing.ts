@@ -43,7 +43,7 @@ export function useLocalTransactions(assent: Assent<unknown>, options: LocalOpti
     const stub = options.fetch;
     service.inUnitTest = true;
     service.coordinators = coordinator.client(service.holder);
-    service.participant = participant && { ...participant, dialect: coordinator.dialect };
+    service.participant = participant && { ...participant, ...coordinator.database() };
     service.watcher &&= coordinator.watcher;
     service.sagas = localSagas;
     if (stub) service.send = async (request) => asBranch(await detached(() => stub(request)));

@@ -37,9 +37,8 @@ async function forward(request: IncomingMessage, response?: ServerResponse): Pro
     const key = request.headers["idempotency-key"]?.toString();
     const json = { "content-type": "application/json" };
     const reply = await fetch(coordinator + request.url, {
-        ...POST,
+        ...(request.method === "POST" && { ...POST, body: await text(request) }),
         headers: { ...json, ...(key && { "idempotency-key": key }) },
-        body: await text(request),
     });
     const body = await reply.text();
     if (response) response.writeHead(reply.status, json).end(body);
@@ -67,6 +66,7 @@ it("lets a duplicate wait for the acknowledgements, and fails it if the database
     const id = randomUUID();
     const options = (order: string) => ({ idempotencyKey: id, labels: { order } });
     const first = await assent.transaction(options("A"), (tx) => tx.db.query(insert(id)).then(() => tx.id));
+    await alpha.query(`DELETE FROM assent_key WHERE transaction_id = '${first}'`);
     let reads = 0;
     const url = await start(t, (request, response) => {
         if (++reads > 2) return forward(request, response);

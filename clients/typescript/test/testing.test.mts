@@ -81,6 +81,12 @@ for (const { site, assent, url, local } of [
             await assert.rejects(attempt(), TransactionAlreadyCommittedError);
         });
 
+        it("return the stored result to a repeated call", async () => {
+            const options = { idempotencyKey: randomUUID(), storeResult: true };
+            assert.equal(await assent.transaction(options, () => 1), 1);
+            assert.equal(await assent.transaction(options, () => 2), 1);
+        });
+
         it("abort an initiator that ignores a failed call", async () => {
             const id = randomUUID();
             await assert.rejects(

@@ -5,6 +5,7 @@ from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
 from contextvars import copy_context
+from dataclasses import replace
 from datetime import timedelta
 from typing import Any, TypedDict, Unpack, cast
 from weakref import WeakSet
@@ -30,6 +31,7 @@ from ._scopes.context import Context, context, current_saga, current_scope, usin
 from ._scopes.scope import Scope
 from ._scopes.variables import CallbackWithVariables
 from ._transaction.initiator import Initiation, TransactionOptions
+from ._transaction.results import write_result
 
 _NO_PARTICIPANT = (
     "To use its own database, the client needs all of `participant`, `resolver` and `database`. "
@@ -68,6 +70,23 @@ class Transaction[D, H]:
         if not self._branch:
             raise self._scope.misuse(_NO_PARTICIPANT)
         return self._branch.db
+
+    def store_result[R](self, value: R) -> R:
+        """Stores the value with the idempotency key, as the `result` of a repeated call's `AlreadyCommittedError`.
+
+        Without a key, it only checks the value. It returns the value.
+        """
+        self._scope.require_open()
+        if not self._branch:
+            raise self._scope.misuse(_NO_PARTICIPANT)
+        try:
+            text = write_result(value)
+        except UsageError as error:
+            self._scope.fail(error)
+            raise
+        if row := self._branch.key_row:
+            self._branch.key_row = replace(row, result=text)
+        return value
 
 
 class Saga[H]:

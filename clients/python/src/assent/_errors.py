@@ -1,5 +1,7 @@
 """The exceptions of the client."""
 
+from typing import Any, Self
+
 
 class AssentError(Exception):
     """The base class of the client's exceptions."""
@@ -59,6 +61,22 @@ class OutcomeUnknownError(TransactionError):
 
 class AlreadyCommittedError(TransactionError):
     """A transaction with the same idempotency key has committed, so the work did not run again."""
+
+    _results: tuple[Any, ...] = ()
+
+    @classmethod
+    def of(cls, transaction_id: str, *results: object) -> Self:
+        """Creates the error, with the stored result if there is one. This method is for the client itself."""
+        error = cls(transaction_id, "has already committed with this idempotency key.")
+        error._results = results
+        return error
+
+    @property
+    def result(self) -> Any:
+        """The value that the transaction has passed to `store_result`. Raises LookupError if there is none."""
+        if not self._results:
+            raise LookupError(f"Transaction {self.transaction_id} has committed, but has no stored result here.")
+        return self._results[0]
 
 
 class TransactionInProgressError(TransactionError):

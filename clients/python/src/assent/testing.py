@@ -3,13 +3,14 @@
 import secrets
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 import httpx
 
 from ._client import Assent, AsyncAssent
-from ._database.branch import CommittingBranch, LocalBranch, Participant
+from ._database.branch import CommitState, CommittingBranch, LocalBranch, Participant
+from ._database.keys import KeyRow
 from ._errors import RejectedError, StepRejectedError
 from ._http.coordinators import Coordinators, Json
 from ._http.headers import Branch
@@ -104,6 +105,7 @@ class _Coordinator:
 @dataclass(frozen=True)
 class _Participant[D](Participant[D]):
     coordinator: _Coordinator
+    branches: list[LocalBranch[D]] = field(default_factory=list)
 
     @property
     def in_test(self) -> bool:
@@ -117,7 +119,12 @@ class _Participant[D](Participant[D]):
                 "This service runs under assent.testing, which cannot take part in a distributed transaction. "
                 "In a test, send the headers that local_transactions returns.",
             )
-        return CommittingBranch(self, scope)
+        self.branches.append(branch := CommittingBranch(self, scope))
+        return branch
+
+    async def find_key(self, key: str) -> KeyRow | None:
+        rows = (branch.key_row for branch in self.branches if branch.commit_state is CommitState.COMMITTED)
+        return next((row for row in rows if row and row.key == key), None)
 
 
 class _Sagas(LraClient):

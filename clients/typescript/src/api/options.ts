@@ -53,6 +53,8 @@ export interface TransactionOptions extends Pick<BranchOptions, "isolation"> {
     idempotencyKey?: string | number | undefined;
     /** A description of the input. A retry with the same key and another fingerprint is rejected. */
     fingerprint?: string | undefined;
+    /** Stores the callback's result with the key in the service's database, so that a repeated call returns it. */
+    storeResult?: boolean | undefined;
     protocol?: "TWO_PHASE" | "PAXOS_COMMIT" | undefined;
     name?: string | undefined;
     labels?: Record<string, string | number | boolean> | undefined;

@@ -1,11 +1,6 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-    HeuristicOutcomeError,
-    TransactionAlreadyCommittedError,
-    TransactionInProgressError,
-    UsageError,
-} from "../api/errors.js";
+import { HeuristicOutcomeError, TransactionInProgressError, UsageError } from "../api/errors.js";
 import { isoDuration, TRANSACTION_ID, type TransactionOptions } from "../api/options.js";
 import { Deadline } from "../support/deadline.js";
 import { type CoordinatorClient, refusal, type Reply } from "./coordinators.js";
@@ -15,7 +10,7 @@ const MAX_ATTEMPTS = 100;
 /** The time that a coordinator may need to abort a transaction after its deadline. */
 const GRACE = 2000;
 
-const hash = (text: string) => createHash("sha256").update(text).digest("hex");
+export const hash = (text: string) => createHash("sha256").update(text).digest("hex");
 
 /** The response to a begin request. */
 interface BeginReply extends Reply {
@@ -27,26 +22,29 @@ interface BeginReply extends Reply {
 /** Sends the begin request, with a value for `Idempotency-Key` if one is given. */
 type SendBegin = (key?: string) => Promise<BeginReply>;
 
-/** Runs before a duplicate reports the commit of an earlier attempt. `reread` requests that transaction again. */
-export type ConfirmCommit = (id: string, committed: Reply, reread: () => Promise<Reply>) => Promise<void>;
+/** A new transaction, or the earlier one that has committed with the same key. */
+export interface Begun {
+    id: string;
+    committed?: Reply;
+}
 
 const isUndecidedDuplicate = ({ created, body }: BeginReply) => !created && !body.outcome;
 
-/** Begins a transaction and returns its ID. */
+/** Begins a transaction, unless one has committed with the key, which `qualifiedKey` has returned. */
 export async function begin(
     coordinators: CoordinatorClient,
     initiator: string | undefined,
     options: TransactionOptions,
     timeout: number,
-    confirm: ConfirmCommit,
-): Promise<string> {
-    const { idempotencyKey: key, fingerprint, protocol, name } = options;
+    key: string | undefined,
+): Promise<Begun> {
+    const { fingerprint, protocol, name } = options;
     const labels = { ...options.labels, ...(fingerprint != null && { "assent.fingerprint": hash(fingerprint) }) };
     const request = { protocol, name, initiator, labels, timeout: isoDuration(timeout) };
     const send: SendBegin = async (header) =>
         requireBegun(await coordinators.post("", request, new Deadline(BEGIN_TIMEOUT), header));
-    if (key == null) return (await send()).id;
-    return beginOnce(coordinators, send, qualifiedKey(initiator, key), new Deadline(timeout + GRACE), confirm);
+    if (key === undefined) return { id: (await send()).id };
+    return beginOnce(coordinators, send, key, new Deadline(timeout + GRACE));
 }
 
 function requireBegun(reply: Reply): BeginReply {
@@ -56,7 +54,7 @@ function requireBegun(reply: Reply): BeginReply {
 }
 
 /** Validates an idempotency key, and makes it distinct from the keys of other services. */
-function qualifiedKey(initiator: string | undefined, key: string | number): string {
+export function qualifiedKey(initiator: string | undefined, key: string | number): string {
     if (!(typeof key === "string" ? key.trim() : Number.isSafeInteger(key)))
         throw new UsageError("idempotencyKey must be a string that is not blank, or an integer.");
     if (!initiator) throw new UsageError("An idempotency key belongs to a service. Set the name option of Assent.");
@@ -69,8 +67,7 @@ async function beginOnce(
     send: SendBegin,
     key: string,
     deadline: Deadline,
-    confirm: ConfirmCommit,
-): Promise<string> {
+): Promise<Begun> {
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
         const sendAttempt = () => send(`${key}-${attempt}`);
         const first = await sendAttempt();
@@ -80,14 +77,9 @@ async function beginOnce(
             await coordinators.post(`/${first.id}/abort`, { message }, deadline);
         }
         const reply = await awaitOutcomeOfDuplicate(first, sendAttempt, deadline);
-        if (reply.created) return reply.id;
+        if (reply.created) return { id: reply.id };
         rejectHeuristics(first.id, reply);
-        if (reply.body.outcome === "COMMITTED") {
-            // If the key expires meanwhile, the request begins another transaction, which times out unused.
-            const reread = () => sendAttempt().then((later) => (later.id === first.id ? later : reply));
-            await confirm(first.id, reply, reread);
-            throw new TransactionAlreadyCommittedError(first.id);
-        }
+        if (reply.body.outcome === "COMMITTED") return { id: first.id, committed: reply };
         if (reply.body.outcome !== "ABORTED") throw new TransactionInProgressError(first.id);
     }
     throw new UsageError(

@@ -61,7 +61,7 @@ export interface Exchange<T> {
     read(response: Response, text: string, repeated: boolean): T | undefined;
 }
 
-export type CoordinatorClient = Pick<Coordinators, "post">;
+export type CoordinatorClient = Pick<Coordinators, "get" | "post">;
 
 /** Sends requests to the cluster. It follows the leader only among the configured URLs, which receive the secret. */
 export class Coordinators {
@@ -79,6 +79,11 @@ export class Coordinators {
             const others = this.urls.filter((other) => other !== url);
             this.watches.set(url, new NodeWatch(url, others, (node) => this.probe(node)));
         }
+    }
+
+    /** Reads a transaction. */
+    get(id: string, deadline: Deadline): Promise<Reply> {
+        return this.json(`/v1/transactions/${id}`, undefined, deadline);
     }
 
     /** Posts to a path under `/v1/transactions`. */

@@ -2,6 +2,7 @@ import type { Isolation } from "../api/database.js";
 import { AssentError, BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import type { Query } from "./connection.js";
 import { describeIncompleteRollback, findIrreversibleWrite } from "./engines.js";
+import { insertKey, type KeyRow } from "./key-table.js";
 
 /** The statements of one branch. Both IDs have been validated, so they are safe in SQL text. */
 export interface Dialect {
@@ -11,7 +12,8 @@ export interface Dialect {
     enter(isolation: Isolation | undefined, millis: number): Promise<unknown>;
     /** Throws if an error that the application has caught has ended the transaction. */
     check?(): Promise<unknown>;
-    prepare(): Promise<void>;
+    /** Inserts the row of the initiator's idempotency key, if it has one, and prepares. */
+    prepare(key?: KeyRow): Promise<void>;
     /** Commits a local transaction. Only the resolver commits a branch. */
     commit?(): Promise<unknown>;
     rollBack(): Promise<unknown>;
@@ -63,10 +65,11 @@ export function postgresDialect(query: Query, transaction: string, participant: 
             if (branch !== transaction + participant)
                 throw new AssentError("A statement has ended or reset the branch");
         },
-        async prepare() {
+        async prepare(key) {
+            const insert = key ? `${insertKey(`${String(schema)}.assent_key`, key, true)}; ` : "";
             // The resolver needs a branch of the pool's role. Deferred triggers run first, in the application's role.
             const [name] = await query(
-                `SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE ${String(role)}; ` +
+                `SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE ${String(role)}; ${insert}` +
                     `SELECT ${String(schema)}.assent_leave(${ids})`,
             );
             await query(`PREPARE TRANSACTION '${String(name)}'`);
@@ -87,7 +90,8 @@ export function mysqlDialect(query: Query, transaction: string, participant: str
             if (isolation) await run(`SET TRANSACTION ISOLATION LEVEL ${isolation}`);
             await run(`XA START ${xid}`, `CALL assent_enter(${ids}, ${millis})`);
         },
-        async prepare() {
+        async prepare(key) {
+            if (key) await run(insertKey("assent_key", key, false));
             await run(`CALL assent_leave(${ids})`);
             const write = await findIrreversibleWrite(query);
             if (write) throw new UsageError(write);

@@ -10,6 +10,7 @@ import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dia
 import { followsEarlierError } from "./driver-queries.js";
 import { Guard } from "./guard.js";
 import { BranchIsolation } from "./isolation.js";
+import type { KeyRow } from "./key-table.js";
 import { setsUpLoans } from "./loan-setup.js";
 import { localMysqlDialect, localPostgresDialect } from "./local-dialects.js";
 import type { Participant } from "./participant-config.js";
@@ -232,9 +233,9 @@ export class LocalBranch<Db> {
     }
 
     /** Prepares the branch for the resolver. For a local transaction, it only checks that all work can commit. */
-    async prepare(): Promise<void> {
+    async prepare(key?: KeyRow): Promise<void> {
         try {
-            await this.scope.inTime(this.connection.requireStandby(() => this.dialect.prepare()));
+            await this.scope.inTime(this.connection.requireStandby(() => this.dialect.prepare(key)));
         } catch (error) {
             await this.connection.release(true);
             throw this.failPrepare(error);

@@ -3,6 +3,7 @@ import { UsageError } from "../api/errors.js";
 import { type AssentOptions, baseUrl, PARTICIPANT_ID, rejectUnknown } from "../api/options.js";
 import type { Connection } from "./connection.js";
 import type { Dialect } from "./dialects.js";
+import type { KeyRow } from "./key-table.js";
 
 export const BRANCHES_PATH = "/assent/v1/branches";
 export const HOLDER_PATH = "/assent/v1/held-branches";
@@ -29,6 +30,8 @@ export interface Participant<Db> {
     database: Database<Db>;
     /** Replaces the statements of a branch in a unit test. */
     dialect?: (connection: Connection<unknown>, transaction: string, participant: string, postgres: boolean) => Dialect;
+    /** Replaces the table of idempotency keys in a unit test. */
+    findKey?: (key: string) => KeyRow | undefined;
 }
 
 /** Validates the options `participant` and `database`. A service without a database has neither. */

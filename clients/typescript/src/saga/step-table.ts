@@ -2,6 +2,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import type { Database } from "../api/database.js";
 import { summaryOf, UsageError } from "../api/errors.js";
 import { Connection, type Query } from "../database/connection.js";
+import { literal } from "../database/key-table.js";
 import type { Deadline } from "../support/deadline.js";
 import type { RecordFacts } from "./record-guard.js";
 import { toAscii } from "./stored-values.js";
@@ -155,7 +156,6 @@ export class StepTable {
 
     /** Unlike a placeholder of mysql2, this depends on no setting of the pool or the server. */
     private literal(text: string): string {
-        const hex = Buffer.from(text).toString("hex");
-        return this.postgres ? `convert_from(decode('${hex}', 'hex'), 'UTF8')` : `X'${hex}'`;
+        return literal(text, this.postgres);
     }
 }

@@ -10,6 +10,8 @@ import type { CoordinatorClient, Reply } from "../coordinator/coordinators.js";
 import type { Connection } from "../database/connection.js";
 import { type Dialect, secondCall } from "../database/dialects.js";
 import { findIrreversibleWrite } from "../database/engines.js";
+import type { KeyRow } from "../database/key-table.js";
+import type { Participant } from "../database/participant-config.js";
 import type { Hook } from "../scope/scope.js";
 import { type CommitWatcher, runHooks } from "../service/after-commit.js";
 import type { Holder } from "../service/holder.js";
@@ -68,6 +70,10 @@ export class LocalCoordinator {
     client(holder: Holder<unknown> | undefined): CoordinatorClient {
         const keys = new Map<string, { id: string; request: string }>();
         return {
+            get: (id) => {
+                const outcome = this.transactions.get(id)?.outcome;
+                return Promise.resolve(reply(200, { id, outcome, state: outcome ?? "ACTIVE" }));
+            },
             post: async (path, content, _, key) => {
                 const [, id, action] = path.split("/");
                 if (id && holder && action === "branches") this.transactions.get(id)?.holders.add(holder);
@@ -97,7 +103,26 @@ export class LocalCoordinator {
     }
 
     /** Creates the statements of a branch. MySQL uses XA with a one-phase commit, which has the rules of a branch. */
-    readonly dialect = (
+    /** Returns replacements for a participant's statements, with a table of idempotency keys of its own. */
+    database(): Required<Pick<Participant<unknown>, "dialect" | "findKey">> {
+        const rows = new Map<string, KeyRow>();
+        return {
+            dialect: (...parameters) => {
+                const dialect = this.dialect(...parameters);
+                const prepare = async (key?: KeyRow) => {
+                    await dialect.prepare();
+                    if (key) remember(rows, key.key, key);
+                };
+                return { ...dialect, prepare };
+            },
+            findKey: (key) => {
+                const row = rows.get(key);
+                return row && this.transactions.get(row.transaction)?.outcome === "COMMITTED" ? row : undefined;
+            },
+        };
+    }
+
+    private readonly dialect = (
         connection: Connection<unknown>,
         id: string,
         participant: string,

@@ -17,7 +17,8 @@ import { runHooks } from "../service/after-commit.js";
 import type { Service, Work } from "../service/service.js";
 import { currentContext, detached } from "../support/context.js";
 import { Deadline } from "../support/deadline.js";
-import { ACKNOWLEDGEMENT_TIMEOUT, awaitVisibility, confirmingFor } from "./visibility.js";
+import { KeyedCall } from "./keyed-call.js";
+import { ACKNOWLEDGEMENT_TIMEOUT, awaitVisibility } from "./visibility.js";
 
 const RETRY_INTERVAL = 1000;
 const RETRY_TIMEOUT = 5000;
@@ -45,6 +46,7 @@ export async function initiate<Db, T>(
         "commitTimeout",
         "idempotencyKey",
         "fingerprint",
+        "storeResult",
         "protocol",
         "name",
         "labels",
@@ -54,16 +56,14 @@ export async function initiate<Db, T>(
     const commitTimeout = duration("commitTimeout", options.commitTimeout);
     const protocol = oneOf("protocol", options.protocol ?? "TWO_PHASE", ["TWO_PHASE", "PAXOS_COMMIT"]);
     if (currentContext()?.transactionWithheldFrom) throw recordRejection(new UsageError(WITHHELD));
-    const id = await begin(
-        service.coordinators,
-        service.name,
-        { ...options, protocol },
-        timeout,
-        confirmingFor(service.participant),
-    );
+    const keyed = KeyedCall.of(service, options);
+    const row = await keyed?.findRow();
+    if (keyed && row) return (await keyed.repeatStored(row)) as T;
+    const { coordinators, name } = service;
+    const { id, committed } = await begin(coordinators, name, { ...options, protocol }, timeout, keyed?.key);
+    if (keyed && committed) return (await keyed.repeatCommitted(id, committed)) as T;
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
-    const { result, local } = await prepare(service, scope, options, work);
-    const hasBranch = Boolean(local?.used);
+    const { result, hasBranch } = await prepare(service, scope, options, keyed, work);
     const reply = await commit(service, scope, new Deadline(commitTimeout)).catch((error: unknown) => {
         if (error instanceof OutcomeUnknownError && scope.hooks.length > 0)
             void service.pending.track(
@@ -99,8 +99,9 @@ async function prepare<Db, T>(
     service: Service<Db>,
     scope: Scope,
     options: TransactionOptions,
+    keyed: KeyedCall | undefined,
     work: Work<Db, T>,
-): Promise<{ result: T; local: LocalBranch<Db> | undefined }> {
+): Promise<{ result: T; hasBranch: boolean }> {
     const { id } = scope;
     let local: LocalBranch<Db> | undefined;
     try {
@@ -109,15 +110,17 @@ async function prepare<Db, T>(
         });
         const result = await service.run(scope, local, work);
         scope.finish();
-        if (local?.used) {
+        const hasBranch = local !== undefined && (local.used || keyed !== undefined);
+        if (local && hasBranch) {
+            const key = keyed?.rowOf(id, result);
             if (scope.hooks.length > 0) service.watcher?.requireCapacity();
             local.list();
-            await local.prepare();
+            await local.prepare(key);
         } else {
             await local?.rollBack();
         }
         scope.check();
-        return { result, local };
+        return { result, hasBranch };
     } catch (error) {
         scope.end();
         await local?.rollBack();

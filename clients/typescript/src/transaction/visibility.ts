@@ -1,8 +1,8 @@
 // Waits until a committed transaction is visible, for its initiator and for a later call with the same idempotency key.
 import { setTimeout as sleep } from "node:timers/promises";
 import { HeuristicOutcomeError, TransactionInProgressError, warn } from "../api/errors.js";
-import { type ConfirmCommit, rejectHeuristics } from "../coordinator/begin.js";
-import type { Reply } from "../coordinator/coordinators.js";
+import { rejectHeuristics } from "../coordinator/begin.js";
+import type { CoordinatorClient, Reply } from "../coordinator/coordinators.js";
 import { Connection } from "../database/connection.js";
 import type { Participant } from "../database/participant-config.js";
 import { Deadline } from "../support/deadline.js";
@@ -46,23 +46,31 @@ export async function awaitVisibility(id: string, own: string, committed: Reply,
     return false;
 }
 
-/** Lets a duplicate wait as the first call does, and fails it if the service's own database lacks the commit. */
-export const confirmingFor =
-    (own: Participant<unknown> | undefined): ConfirmCommit =>
-    async (id, committed, reread) => {
-        const reply = (await poll(id, committed, reread, ACKNOWLEDGEMENT_TIMEOUT, isAcknowledged)) ?? committed;
-        const branch = reply.body.branches?.find(({ participant }) => participant === own?.id);
-        if (!own || !branch || !(await awaitVisibility(id, own.id, reply, reread))) return;
-        if (branch.vote === "READ_ONLY" || reply.body.heuristics?.some((resolved) => resolved.branch === own.id))
-            return;
-        // The record is deleted once the horizon has passed the transaction.
-        const query =
-            `SELECT 1 FROM assent_branch WHERE transaction_id = '${id}' AND participant = '${own.id}' AND fact = 'C' ` +
-            `UNION ALL SELECT 1 FROM assent_meta WHERE meta_key = 'horizon:${id.slice(0, 16)}' AND meta_value >= '${id}'`;
-        const rows = await Connection.use(own.database, new Deadline(LOOKUP_TIMEOUT), (connection) =>
-            connection.rows(query),
-        ).catch((cause: unknown) => {
-            throw new TransactionInProgressError(id, { cause });
-        });
-        if (rows.length === 0) throw new HeuristicOutcomeError(id, MISSING);
-    };
+/** Lets a duplicate wait for the acknowledgements of a commit as the first call does, and returns the last response. */
+export async function awaitAcknowledgements(coordinators: CoordinatorClient, id: string, committed: Reply) {
+    const reread: Reread = (deadline) => coordinators.get(id, deadline);
+    return (await poll(id, committed, reread, ACKNOWLEDGEMENT_TIMEOUT, isAcknowledged)) ?? committed;
+}
+
+/** Waits until the service's own database has a committed transaction's branch, and fails if it lacks that. */
+export async function requireOwnBranch(
+    coordinators: CoordinatorClient,
+    own: Participant<unknown>,
+    id: string,
+    committed: Reply,
+): Promise<void> {
+    const branch = committed.body.branches?.find(({ participant }) => participant === own.id);
+    if (!branch || !(await awaitVisibility(id, own.id, committed, (until) => coordinators.get(id, until)))) return;
+    if (branch.vote === "READ_ONLY" || committed.body.heuristics?.some((resolved) => resolved.branch === own.id))
+        return;
+    // The record is deleted once the horizon has passed the transaction.
+    const query =
+        `SELECT 1 FROM assent_branch WHERE transaction_id = '${id}' AND participant = '${own.id}' AND fact = 'C' ` +
+        `UNION ALL SELECT 1 FROM assent_meta WHERE meta_key = 'horizon:${id.slice(0, 16)}' AND meta_value >= '${id}'`;
+    const rows = await Connection.use(own.database, new Deadline(LOOKUP_TIMEOUT), (connection) =>
+        connection.rows(query),
+    ).catch((cause: unknown) => {
+        throw new TransactionInProgressError(id, { cause });
+    });
+    if (rows.length === 0) throw new HeuristicOutcomeError(id, MISSING);
+}

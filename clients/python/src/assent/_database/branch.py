@@ -18,6 +18,7 @@ from .._states import require_state
 from .commit_effects import effects_of
 from .expiry import Expiry
 from .interface import AsyncDatabase, Database, LocalTransaction, literal
+from .keys import KeyRow, find_key
 from .standby import require_standby
 
 _FAILED_TRANSACTION = "25P02"
@@ -57,6 +58,9 @@ class Participant[D]:
         async with AsyncExitStack() as cleanup:
             return bool(await self.database.look_up(f"SELECT {has_snapshot} OR {found}", cleanup))
 
+    async def find_key(self, key: str) -> KeyRow | None:
+        return await find_key(self.database, key)
+
     def create_branch(self, scope: Scope) -> "LocalBranch[D]":
         return LocalBranch(self, scope) if scope.distributed else CommittingBranch(self, scope)
 
@@ -87,6 +91,8 @@ class LocalBranch[D]:
         # Both IDs have been validated, and can contain no quote.
         self._arguments = f"'{scope.id}', '{participant.id}'"
         self.commit_state = CommitState.UNCOMMITTED
+        # The initiator's idempotency key, which is stored just before the prepare.
+        self.key_row: KeyRow | None = None
 
     @property
     def db(self) -> D:
@@ -195,6 +201,8 @@ class LocalBranch[D]:
 
     async def _leave(self) -> None:
         await self._restore_role()
+        if self.key_row:
+            await self._local.query(self.key_row.insert_into(self._schema))
         self._name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
         try:
             with require_standby(self._local.driver_connection):

@@ -10,9 +10,10 @@ from typing import Literal, TypedDict
 
 from .._database.after_commit import require_capacity, run_callbacks, run_callbacks_later
 from .._database.branch import LocalBranch, Participant
+from .._database.keys import KeyRow
 from .._errors import (
-    AlreadyCommittedError,
     AssentError,
+    CoordinatorRefusedError,
     CoordinatorUnavailableError,
     HeuristicOutcomeError,
     OutcomeUnknownError,
@@ -26,6 +27,7 @@ from .._http.headers import MAX_TIMEOUT, TRANSACTION_ID, format_duration
 from .._log import log
 from .._scopes.context import INDEPENDENT, context, current_scope, on_begin, request_header
 from .._scopes.scope import Scope
+from .results import already_committed
 
 DEFAULT_TIMEOUT = 30.0
 _BEGIN_PATIENCE = 10.0
@@ -61,6 +63,7 @@ class Initiation[D]:
         self._participant = participant
         self.branch: LocalBranch[D] | None = None
         self._visible = False
+        self._key_row: KeyRow | None = None
 
     async def begin(self, service: str | None, options: TransactionOptions) -> None:
         if outer := current_scope():
@@ -83,10 +86,53 @@ class Initiation[D]:
         elif key == "" or not service:
             raise ValueError("An idempotency key must not be empty, and needs a client with `name` or `participant`.")
         else:
-            view = await self._begin_once(_hash(f"{service}\n{key}"), request, timeout)
+            hashed = _hash(f"{service}\n{key}")
+            operation = _hash(f"{options.get('name') or ''}\n{options.get('fingerprint') or ''}")
+            if row := await self._find_key(hashed):
+                await self._confirm_row(row, operation)
+                raise already_committed(row.transaction_id, row.result)
+            view = await self._begin_once(hashed, request, timeout)
+            self._key_row = KeyRow(hashed, operation, _id_of(view))
         self.scope = Scope(_id_of(view), timeout, request["protocol"])
         if notify := on_begin.get():
             notify(self.scope)
+
+    async def _find_key(self, key: str) -> KeyRow | None:
+        """Returns the key's row, which survives a restore of the coordinators (rule K1)."""
+        own = self._participant
+        return await own.find_key(key) if own and own.resolver else None
+
+    async def _confirm_row(self, row: KeyRow, operation: str) -> None:
+        """Lets a duplicate wait as the first call does. The row proves the commit without a coordinator."""
+        if row.operation != operation:
+            raise CoordinatorRefusedError(
+                422,
+                "idempotency-conflict",
+                "The idempotency key belongs to a transaction with another name or fingerprint. Give each operation "
+                "its own key, but never a retry.",
+            )
+        try:
+            reply = await self._reader(row.transaction_id)(_ACKNOWLEDGEMENT_PATIENCE)
+        except CoordinatorUnavailableError:
+            return
+        if reply.status != 200:
+            return
+        _check_heuristics(reply.body)
+        if reply.body.get("outcome") == "ABORTED":
+            raise HeuristicOutcomeError(
+                row.transaction_id,
+                "has aborted, but this service's database has committed it with this idempotency key. Once the data "
+                "is reconciled, free the key with: "
+                f"DELETE FROM assent_key WHERE transaction_id = '{row.transaction_id}'",
+            )
+        await self._await_acknowledgements(reply.body)
+
+    def _reader(self, transaction_id: str) -> _Reread:
+        return lambda patience: self._coordinators.request(f"/{transaction_id}", None, patience)
+
+    async def _await_acknowledgements(self, view: Json) -> None:
+        reread = self._reader(_id_of(view))
+        await self._poll(view, reread, _ACKNOWLEDGEMENT_PATIENCE, lambda later: later.get("state") == "COMMITTED")
 
     async def _begin_once(self, key: str, request: Json, timeout: float) -> Json:
         """Begins an attempt only after all earlier ones have aborted, so that at most one commits."""
@@ -105,7 +151,8 @@ class Initiation[D]:
             _check_heuristics(view)
             if view["outcome"] == "COMMITTED":
                 await self._confirm_commit(view)
-                raise AlreadyCommittedError(view["id"], "has already committed with this idempotency key.")
+                row = await self._find_key(key)  # It may have appeared since the first search.
+                raise already_committed(view["id"], row.result if row and row.transaction_id == view["id"] else None)
         raise AssentError(f"All {_MAX_ATTEMPTS} attempts with this key have aborted. Fix the cause and use a new key.")
 
     async def _await_outcome(self, view: Json, deadline: float) -> Json:
@@ -124,13 +171,9 @@ class Initiation[D]:
     async def _confirm_commit(self, view: Json) -> None:
         """Lets a duplicate wait as the first call does, and fails it if the service's own database lacks the commit."""
         transaction_id, own = _id_of(view), self._participant
-
-        async def reread(patience: float) -> Reply:
-            return await self._coordinators.request(f"/{transaction_id}", None, patience)
-
-        await self._poll(view, reread, _ACKNOWLEDGEMENT_PATIENCE, lambda later: later.get("state") == "COMMITTED")
+        await self._await_acknowledgements(view)
         branches = [branch for branch in view.get("branches") or () if own and branch["participant"] == own.id]
-        if not (own and branches and await self._await_visibility(own.id, view, reread)):
+        if not (own and branches and await self._await_visibility(own.id, view, self._reader(transaction_id))):
             return
         resolved = any(entry.get("branch") == own.id for entry in view.get("heuristics") or ())
         if resolved or branches[0].get("vote") == "READ_ONLY":
@@ -150,6 +193,7 @@ class Initiation[D]:
     async def open_branch(self) -> None:
         if self._participant:
             self.branch = self._participant.create_branch(self.scope)
+            self.branch.key_row = self._key_row
             await self.branch.open()
 
     async def finish(self, error: BaseException | None) -> None:

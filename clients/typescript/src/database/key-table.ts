@@ -1,0 +1,57 @@
+import { AssentError, UsageError } from "../api/errors.js";
+import { Deadline } from "../support/deadline.js";
+import type { Database } from "../api/database.js";
+import { Connection } from "./connection.js";
+
+const LOOKUP_TIMEOUT = 10_000;
+const NO_TABLE =
+    "An idempotency key needs the table assent_key. Upgrade the resolver, which creates it. " +
+    "If the resolver has logged that it cannot, run the script that it names.";
+
+/** A row of `assent_key`. It is inserted inside the initiator's branch, so it exists only if that has committed. */
+export interface KeyRow {
+    /** The hash of the service's name and the idempotency key. */
+    key: string;
+    /** The hash of the transaction's name and the fingerprint. */
+    operation: string;
+    transaction: string;
+    result: string | undefined;
+}
+
+/** Returns an SQL expression for any text, which needs no escaping. */
+export function literal(text: string, postgres: boolean): string {
+    const hex = Buffer.from(text).toString("hex");
+    return postgres ? `convert_from(decode('${hex}', 'hex'), 'UTF8')` : `X'${hex}'`;
+}
+
+/** Returns the statement that inserts the row. The hashes and the ID are safe in SQL text. */
+export function insertKey(table: string, { key, operation, transaction, result }: KeyRow, postgres: boolean): string {
+    const stored = result === undefined ? "NULL" : literal(result, postgres);
+    return (
+        `INSERT INTO ${table} (key_hash, operation_hash, transaction_id, key_state, result_json) ` +
+        `VALUES ('${key}', '${operation}', '${transaction}', 'C', ${stored})`
+    );
+}
+
+/** Reads a key's row outside any branch. */
+export async function findKey(database: Database<unknown>, key: string): Promise<KeyRow | undefined> {
+    const query = `SELECT operation_hash, transaction_id, result_json FROM assent_key WHERE key_hash = '${key}'`;
+    const [operation, transaction, result] = (await Connection.use(
+        database,
+        new Deadline(LOOKUP_TIMEOUT),
+        async (connection) => {
+            const row = await connection.query(query);
+            // A server can have auto-commit off, and would then reject the branch's XA START.
+            if (database.driver !== "pg") await connection.query("ROLLBACK");
+            return row;
+        },
+    ).catch((cause: unknown) => {
+        const { code, errno } = cause as { code?: string; errno?: number };
+        if (code === "42P01" || errno === 1146) throw new UsageError(NO_TABLE, { cause });
+        throw new AssentError("The idempotency key could not be read, so the work did not run. Retry with that key.", {
+            cause,
+        });
+    })) as (string | Buffer | null | undefined)[];
+    if (!transaction) return undefined;
+    return { key, operation: String(operation), transaction: String(transaction), result: result?.toString() };
+}
