@@ -23,7 +23,7 @@ spring:
       connect-timeout: 2s
       read-timeout: 10s
 
-# A repeated request resumes the saga of a crashed agency after this time.
+# The saga of a crashed agency is resumed after this time.
 assent.initiator.timeout: 10s
 
 server:

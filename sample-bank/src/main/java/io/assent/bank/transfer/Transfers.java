@@ -54,15 +54,17 @@ class Transfers {
      */
     Receipt execute(Transfer transfer, @Nullable String key) {
         Protocol protocol = Objects.requireNonNullElse(transfer.protocol(), Protocol.TWO_PHASE);
-        TransactionId transaction;
         try {
-            transaction = template.withProtocol(protocol)
+            return template.withProtocol(protocol)
                     .withLabel("reference", transfer.reference())
                     .withIdempotencyKey(key, key == null ? null : fingerprint(transfer))
-                    .execute(context -> run(orderedSteps(transfer), context));
+                    .executeAndStore(Receipt.class, context -> receiptOf(run(orderedSteps(transfer), context)));
         } catch (TransactionAlreadyCommittedException earlier) {
-            transaction = earlier.transaction();
+            return receiptOf(earlier.transaction()); // An instance of an earlier release has stored no result.
         }
+    }
+
+    private static Receipt receiptOf(TransactionId transaction) {
         return new Receipt(transaction.toString(), Outcome.COMMITTED);
     }
 

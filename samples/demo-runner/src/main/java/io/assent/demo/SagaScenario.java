@@ -12,16 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The saga demo: clients book trips at three services while the leader and each service are killed, and repeat their
- * requests with an idempotency key. It ends with an audit of the three databases.
+ * The saga demo: clients book trips at three services while the leader and each service are killed. No client repeats
+ * its request, so the agency must finish each trip by itself. The demo ends with an audit of the three databases.
  */
 final class SagaScenario {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** Allows for the back-off of a trip that has kept failing while a service was down. */
+    private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(10);
+
     private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(10);
 
     private final TripCluster cluster;
@@ -43,7 +46,7 @@ final class SagaScenario {
         load.start();
         load.awaitBookings();
         output.event("Clients book trips. The hotel rejects one party in five, whose other bookings are compensated.");
-        output.event("After any other failure, a client repeats its request with the same idempotency key.");
+        output.event("No client repeats a request. After any other failure, the agency finishes the trip by itself.");
         killLeader();
         cluster.services().forEach(this::killAndRestart);
         return audit(load.stop());
@@ -67,12 +70,6 @@ final class SagaScenario {
         client.awaitReady(service);
         load.awaitBookings();
         output.event("The " + service.name() + " is ready again, and trips are booked.");
-        if (service.equals(cluster.agency())) {
-            List<String> resumed = cluster.resumedSagas();
-            output.event(
-                    "Sagas that a repeated request has resumed, keeping their finished steps: " + resumed.size() + ".");
-            resumed.stream().findFirst().ifPresent(saga -> output.event("The console shows one of them: " + saga));
-        }
     }
 
     private void killDuringSagas(Server victim, Server service) {
@@ -87,27 +84,29 @@ final class SagaScenario {
     }
 
     private boolean audit(Map<String, TripLoad.Result> results) {
-        output.heading("Completing the remaining compensations");
-        Polling.until(
-                "no service has a step of an unfinished saga",
-                TIMEOUT,
-                () -> cluster.services().stream()
-                        .allMatch(service -> cluster.pendingSteps(service).equals(Optional.of(0))));
+        output.heading("Waiting until the agency has finished the remaining trips");
+        Polling.until("every trip has ended, and its compensations have run", FINISH_TIMEOUT, cluster::isIdle);
+        List<String> resumed = cluster.resumedSagas();
+        output.event("Sagas that the agency has resumed after its crash, keeping their finished steps: "
+                + resumed.size() + ".");
+        resumed.stream().findFirst().ifPresent(saga -> output.event("The console shows one of them: " + saga));
         output.heading("Stopping the services and reading their databases with SQL");
         ChildProcess.stopAll(cluster.services());
         TripAudit audit = TripAudit.read(cluster.databases());
-        Predicate<String> repeated = load::wasRepeated;
+        Predicate<String> interrupted =
+                trip -> results.get(trip) == TripLoad.Result.ACCEPTED || results.get(trip) == TripLoad.Result.UNKNOWN;
         output.line("");
         count("Trips booked exactly once", audit, audit::isComplete);
-        count("  after a repeated request", audit, repeated.and(audit::isComplete));
+        count("  finished in the background", audit, interrupted.and(audit::isComplete));
         count("Trips rejected and compensated", audit, audit::isCompensated);
-        count("  after a repeated request", audit, repeated.and(audit::isCompensated));
+        count("  finished in the background", audit, interrupted.and(audit::isCompensated));
         count("Trips booked partly or twice", audit, trip -> !audit.isComplete(trip) && !audit.isCompensated(trip));
-        List<String> violations = new ArrayList<>(audit.violations(results));
+        List<String> violations = new ArrayList<>(audit.violations(results, load::fits));
         if (audit.trips().keySet().stream().noneMatch(audit::isCompensated)) {
             violations.add("No trip was compensated, so the run shows nothing.");
         }
-        return output.verdict(violations, "every trip is booked exactly once, or rejected and fully compensated.");
+        return output.verdict(
+                violations, "every accepted trip is booked exactly once, or rejected and fully compensated.");
     }
 
     private void count(String title, TripAudit audit, Predicate<String> condition) {
@@ -121,7 +120,7 @@ final class SagaScenario {
         cluster.services().forEach(Server::start);
         cluster.services().forEach(client::awaitReady);
         output.runningServers(cluster.all());
-        output.line("Book a trip, and one that the hotel rejects. Repeating the first request books nothing more:");
+        output.line("Book a trip, and one that the hotel rejects. A repeated request returns the first response:");
         for (int travelers : List.of(2, TripCluster.HOTEL_CAPACITY + 1)) {
             output.line("  curl -si -H 'Content-Type: application/json' -H 'Idempotency-Key: party-of-" + travelers
                     + "' "

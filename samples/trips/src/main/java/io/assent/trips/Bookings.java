@@ -4,13 +4,11 @@ import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.SagaStep;
 import jakarta.validation.Valid;
 import java.util.UUID;
-import org.springframework.http.HttpStatus;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.server.ResponseStatusException;
 
 /** This service's part of a trip: a saga step and its compensation. */
 @RestController
@@ -30,8 +28,7 @@ class Bookings {
     @Transactional
     String book(@Valid @RequestBody Trip trip) {
         if (trip.travelers() > properties.maxTravelers()) {
-            throw new ResponseStatusException(
-                    HttpStatus.CONFLICT, "There is room for at most " + properties.maxTravelers() + " travelers.");
+            throw new NoRoomException("There is room for at most " + properties.maxTravelers() + " travelers.");
         }
         String reference = UUID.randomUUID().toString();
         jdbc.sql("insert into booking (reference, trip) values (?, ?)")

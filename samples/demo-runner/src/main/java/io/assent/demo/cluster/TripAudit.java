@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The bookings in the databases of all services.
@@ -56,16 +57,23 @@ public record TripAudit(int services, Map<String, List<Booking>> trips) {
         return trips.containsKey(trip) && trips.get(trip).stream().allMatch(booking -> booking.cancellations() == 1);
     }
 
-    /** Returns a line for each trip that is booked partly or twice, or whose state contradicts what its client was told. */
-    public List<String> violations(Map<String, TripLoad.Result> results) {
+    /**
+     * Returns a line for each trip that has begun or was accepted, but has not ended as it should, and for each whose
+     * state contradicts what its client was told.
+     *
+     * @param fits whether a trip must be booked, rather than rejected
+     */
+    public List<String> violations(Map<String, TripLoad.Result> results, Predicate<String> fits) {
         List<String> violations = new ArrayList<>();
-        trips.forEach((trip, bookings) -> {
-            if (!isComplete(trip) && !isCompensated(trip)) {
-                violations.add(trip + " is neither complete nor compensated exactly once: " + bookings);
-            }
-        });
         results.forEach((trip, result) -> {
-            if (result != TripLoad.Result.UNKNOWN && isComplete(trip) != (result == TripLoad.Result.BOOKED)) {
+            boolean hasEnded = fits.test(trip) ? isComplete(trip) : isCompensated(trip);
+            boolean isRight = switch (result) {
+                case BOOKED -> isComplete(trip);
+                case REJECTED -> hasEnded && !fits.test(trip);
+                case ACCEPTED -> hasEnded;
+                case UNKNOWN -> hasEnded || !trips.containsKey(trip);
+            };
+            if (!isRight) {
                 violations.add(
                         trip + " was reported as " + result + ", but has " + trips.getOrDefault(trip, List.of()));
             }

@@ -29,7 +29,7 @@ public final class TripCluster implements AutoCloseable {
     private final List<Server> services;
     private final ClusterClient client = new ClusterClient(Duration.ofSeconds(15));
 
-    private record Pending(int steps) {}
+    private record Pending(int trips, int steps) {}
 
     /**
      * Creates a cluster that is not started yet.
@@ -79,6 +79,13 @@ public final class TripCluster implements AutoCloseable {
     /** Returns the number of the service's steps whose sagas have not finished, or empty if it does not respond. */
     public Optional<Integer> pendingSteps(Server service) {
         return client.get(service, "/actuator/pending", Pending.class).map(Pending::steps);
+    }
+
+    /** Returns whether every accepted trip has ended, and no service has a step of an unfinished saga. */
+    public boolean isIdle() {
+        return services.stream()
+                .allMatch(service ->
+                        client.get(service, "/actuator/pending", Pending.class).equals(Optional.of(new Pending(0, 0))));
     }
 
     /** Returns the IDs of the sagas that the agency has resumed, according to its log. */

@@ -15,13 +15,12 @@ import org.springframework.web.client.RestClientException;
 
 /**
  * Concurrent clients that book trips at the agency until they are stopped. One party in five is too large. A client
- * repeats its request, with the same idempotency key, until the trip is booked or the party is rejected.
+ * sends each request once, whatever the response.
  */
 public final class TripLoad {
 
     private static final int CLIENTS = 8;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration RETRY_AFTER_STOP = Duration.ofMillis(100);
 
     private final RestClient http =
             ClusterClient.restClient(Duration.ofMinutes(1)).build();
@@ -29,14 +28,16 @@ public final class TripLoad {
     private final Map<String, Result> results = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private final AtomicInteger booked = new AtomicInteger();
-    private final Set<String> repeated = ConcurrentHashMap.newKeySet();
+    private final Set<String> tooLarge = ConcurrentHashMap.newKeySet();
     private final Pace pace = new Pace();
     private final ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
 
     /** What the agency told the client. */
     public enum Result {
         BOOKED,
-        CANCELLED,
+        REJECTED,
+        /** An attempt has failed, and the agency will finish the trip. */
+        ACCEPTED,
         UNKNOWN
     }
 
@@ -57,24 +58,16 @@ public final class TripLoad {
         while (pace.awaitTurn(client, result == Result.BOOKED)) {
             int number = numbers.incrementAndGet();
             String trip = "trip-" + number;
-            result = bookWithRetries(client, trip, 1 + number % (TripCluster.HOTEL_CAPACITY + 1));
+            int travelers = 1 + number % (TripCluster.HOTEL_CAPACITY + 1);
+            if (travelers > TripCluster.HOTEL_CAPACITY) {
+                tooLarge.add(trip);
+            }
+            result = book(trip, travelers);
             results.put(trip, result);
             if (result == Result.BOOKED) {
                 booked.incrementAndGet();
             }
         }
-    }
-
-    private Result bookWithRetries(int client, String trip, int travelers) {
-        Result result = book(trip, travelers);
-        while (result == Result.UNKNOWN || (result == Result.CANCELLED && travelers <= TripCluster.HOTEL_CAPACITY)) {
-            repeated.add(trip);
-            if (!pace.awaitTurn(client, false)) {
-                Polling.pause(RETRY_AFTER_STOP);
-            }
-            result = book(trip, travelers);
-        }
-        return result;
     }
 
     private Result book(String trip, int travelers) {
@@ -87,7 +80,8 @@ public final class TripLoad {
                     .exchangeForRequiredValue((request, response) -> switch (response.getStatusCode()
                             .value()) {
                         case 200 -> Result.BOOKED;
-                        case 409 -> Result.CANCELLED;
+                        case 202 -> Result.ACCEPTED;
+                        case 422 -> Result.REJECTED;
                         default -> Result.UNKNOWN;
                     });
         } catch (RestClientException e) {
@@ -97,20 +91,17 @@ public final class TripLoad {
 
     /**
      * Brings the load to full speed. Waits for more bookings than there are clients, so that at least one began after
-     * this call, and for the trips that are being repeated.
+     * this call.
      */
     public void awaitBookings() {
         pace.speedUp();
         int before = booked.get();
-        Polling.until(
-                "trips are booked again",
-                TIMEOUT,
-                () -> booked.get() > before + CLIENTS && results.keySet().containsAll(repeated));
+        Polling.until("trips are booked again", TIMEOUT, () -> booked.get() > before + CLIENTS);
     }
 
-    /** Returns whether the trip's client has sent its request more than once. */
-    public boolean wasRepeated(String trip) {
-        return repeated.contains(trip);
+    /** Returns whether the hotel has room for the trip's party. */
+    public boolean fits(String trip) {
+        return !tooLarge.contains(trip);
     }
 
     /** Stops sending requests, waits for the outstanding responses, and returns the result of each trip. */

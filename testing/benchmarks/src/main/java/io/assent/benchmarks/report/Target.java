@@ -6,7 +6,8 @@ public enum Target {
     LATENCY_OF_1("peers", "Median latency of one caller through the SDK, relative to plain REST"),
     THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
-    KEYED_SAGA_THROUGHPUT("trips", "Throughput of sagas with an idempotency key relative to those without, 16 callers"),
+    KEYED_SAGA_THROUGHPUT(
+            "trips", "Throughput of sagas that finish by themselves relative to those without a key, 16 callers"),
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
     FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),

@@ -30,8 +30,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Compares sagas with and without an idempotency key, in alternating windows of the same run. A saga is a trip of the
- * sample: one step in each of three Spring services, each with its own PostgreSQL server.
+ * Compares sagas with and without an idempotency key, in alternating windows of the same run. One with a key also stores its
+ * arguments and its result. A saga is a trip of the sample: one step in each of three Spring services, each with its own PostgreSQL server.
  */
 public final class TripStage {
 

@@ -93,6 +93,7 @@ final class AgencyCluster implements AutoCloseable {
                 "--spring.kafka.listener.auto-startup=" + listens,
                 "--spring.kafka.consumer.auto-offset-reset=earliest",
                 "--spring.kafka.consumer.properties.group.instance.id=" + name,
+                "--spring.lifecycle.timeout-per-shutdown-phase=2s",
                 "--assent.participant.id=agency",
                 "--assent.initiator.timeout=12s",
                 "--suppliers="

@@ -2,6 +2,7 @@ package io.assent.system.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that every trip of the {@link ResumingAgency} is booked exactly once, although the agency is killed or frozen at
- * each point of its saga. Only Kafka's redelivery and an HTTP client that retries repeat the calls. The sagas' timeout
+ * each point of its saga. Kafka's redelivery, an HTTP client that retries, or the agency itself repeats the calls. The sagas' timeout
  * is longer than the test, so no progress depends on it.
  */
 @Tag("S19")
@@ -118,7 +119,10 @@ abstract class ResumedSagasContract {
     /** Kills the agency while it inserts a key, and while each supplier runs a step. */
     private void killWhileWaitingForDatabases(List<Future<?>> requests) throws SQLException {
         String key = HexFormat.of().formatHex(Sha256.of("agency\nbefore-insert"));
-        try (Connection insert = hold(0, "insert into assent_saga_key values ('" + key + "', '', '', 0, 0, 0)");
+        try (Connection insert = hold(
+                        0,
+                        "insert into assent_saga_key (key_hash, operation_hash, saga_url, resumptions, running_at, check_at) values ('"
+                                + key + "', '', '', 0, 0, 0)");
                 Connection python = hold(2, "lock table entry")) {
             requests.add(bookWithRetries(agency, "before-insert"));
             Polling.until("the saga has started", Timeouts.CONDITION, () -> hasSaga("before-insert"));
@@ -169,6 +173,62 @@ abstract class ResumedSagasContract {
         other.kill();
     }
 
+    @Test
+    @Tag("S23")
+    void anotherInstanceFinishesEveryAcceptedTripWithoutARepeatedCall() throws Exception {
+        Server survivor = cluster.startAgency("survivor", false);
+        Server deployed = cluster.startAgency("deployed", false);
+        Map<String, String> stops = new HashMap<>(Map.of(
+                "alone-changing", "between-suppliers",
+                "alone-attempt", "between-suppliers",
+                "alone-declined", "in-compensation",
+                "alone-sold-out-early", "after-own-step",
+                "alone-sold-out-late", "in-compensation"));
+        List<String> points = POINTS.subList(0, POINTS.indexOf("after-close"));
+        points.forEach(point -> stops.put("alone-at-" + point, point));
+        cluster.arm("alone-declined", "declined");
+        for (String trip : stops.keySet()) {
+            cluster.arm(trip, stops.get(trip));
+            clients.execute(() -> post(agency, "/finishing/" + trip));
+        }
+        List.of(survivor, deployed).forEach(AgencyCluster::awaitHealthy);
+        cluster.arm("alone-deployed", "between-suppliers");
+        clients.execute(() -> post(deployed, "/finishing/alone-deployed"));
+        stops.forEach(cluster::awaitStop);
+        cluster.awaitStop("alone-deployed", "between-suppliers");
+
+        ChildProcess.stopAll(List.of(deployed));
+        agency.kill();
+
+        List<String> resumed = new ArrayList<>(List.of("alone-deployed"));
+        points.forEach(point -> resumed.add("alone-at-" + point));
+        Polling.until(
+                "the surviving instance has run the remaining steps",
+                Timeouts.CONDITION,
+                () -> resumed.stream()
+                        .allMatch(trip -> cluster.count(trip, "do").getLast() == 1));
+        // The callbacks of a step go to the instance that has run it.
+        List.of(agency, deployed).forEach(Server::start);
+        Polling.until(
+                "every trip has ended",
+                Timeouts.CONDITION.multipliedBy(3),
+                () -> cluster.databases
+                        .getFirst()
+                        .queryForList("select 1 from assent_saga_key where due_at is not null")
+                        .isEmpty());
+        cluster.awaitNoOpenSteps();
+
+        resumed.forEach(this::assertRanOnce);
+        List.of("alone-changing", "alone-attempt", "alone-declined").forEach(this::assertBookedAnew);
+        for (String trip : List.of("alone-sold-out-early", "alone-sold-out-late")) {
+            assertThat(post(survivor, "/finishing/" + trip)).isEqualTo(410);
+            assertThat(List.of(cluster.count(trip, "do"), cluster.count(trip, "undo")))
+                    .containsOnly(List.of(1, 1, 1));
+        }
+        AgencyCluster.awaitHealthy(agency);
+        List.of(survivor, deployed).forEach(Server::kill);
+    }
+
     private void assertRanOnce(String trip) {
         assertThat(cluster.count(trip, "do")).as("Steps of %s", trip).containsExactly(1, 1, 1);
         assertThat(cluster.count(trip, "undo")).as("Compensations of %s", trip).containsExactly(0, 0, 0);
@@ -190,11 +250,15 @@ abstract class ResumedSagasContract {
                 () -> Optional.of(book(instance, trip)).filter(status -> status == 200)));
     }
 
-    /** Returns the status of the response, or 0 if there is none. */
     private static int book(Server instance, String trip) {
+        return post(instance, "/trips/" + trip);
+    }
+
+    /** Returns the status of the response, or 0 if there is none. */
+    private static int post(Server instance, String path) {
         try {
-            HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(instance.url() + "/trips/" + trip))
-                    .POST(HttpRequest.BodyPublishers.noBody());
+            HttpRequest.Builder request =
+                    HttpRequest.newBuilder(URI.create(instance.url() + path)).POST(HttpRequest.BodyPublishers.noBody());
             return PlainHttp.send(request, Timeouts.CONDITION.multipliedBy(3)).statusCode();
         } catch (IOException e) {
             return 0;

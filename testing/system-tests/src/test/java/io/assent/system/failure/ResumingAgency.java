@@ -16,12 +16,14 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
+import org.springframework.http.HttpStatus;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
@@ -32,6 +34,7 @@ import org.springframework.web.client.RestClient;
  * <ul>
  *   <li>{@code changing}: the key of a remote step differs in each process.
  *   <li>{@code attempt}: a remote step runs within {@link Sagas#attempt}.
+ *   <li>{@code sold-out}: a trip that finishes by itself is finally rejected after its steps.
  * </ul>
  *
  * <p>If the directory in the system property {@code stops} has a file {@code <trip>@<point>}, the trip renames it at that
@@ -94,6 +97,10 @@ public class ResumingAgency {
         }
     }
 
+    /** Rejects a trip for good. */
+    @ResponseStatus(HttpStatus.GONE)
+    public static class SoldOutException extends RuntimeException {}
+
     /** Has the saga. */
     public static class Trips {
 
@@ -113,6 +120,14 @@ public class ResumingAgency {
         @Saga(idempotencyKey = "#trip", key = "#trip", timeout = "30m")
         public void book(String trip) {
             run(trip);
+        }
+
+        @Saga(idempotencyKey = "#trip", autoResume = true, finalFor = SoldOutException.class, timeout = "30m")
+        public void finish(String trip) {
+            run(trip);
+            if (trip.contains("sold-out")) {
+                throw new SoldOutException();
+            }
         }
 
         @KafkaListener(topics = "orders", groupId = "agency")
@@ -165,6 +180,12 @@ public class ResumingAgency {
         stop(trip, "after-close");
     }
 
+    @PostMapping("/finishing/{trip}")
+    public void onFinishingRequest(@PathVariable String trip) {
+        TRIP.set(trip);
+        trips.finish(trip);
+    }
+
     private static File fileOf(String trip, String point) {
         return new File(System.getProperty("stops"), trip + "@" + point);
     }
@@ -174,6 +195,9 @@ public class ResumingAgency {
         if (fileOf(trip, point).renameTo(reached)) {
             while (reached.exists()) {
                 LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+                if (Thread.interrupted()) {
+                    throw new IllegalStateException("The shutdown has interrupted the trip");
+                }
             }
         }
     }
