@@ -2103,7 +2103,7 @@ paths:
       description: "Reports the sagas that a participant is to resume by itself, including\
         \ those that it cannot resume. A report affects no saga. It replaces the participant's\
         \ previous one, and the leader of group 0 keeps it in memory for 10 minutes.\
-        \ Repeat it about every 12 seconds while there are such sagas, and send one\
+        \ Repeat it about every 15 seconds while there are such sagas, and send one\
         \ with only `participant` afterwards. An `id` can also be the last segment\
         \ of the saga's URL, whose secret the coordinator discards. A negative `dueInMillis`\
         \ counts as 0."

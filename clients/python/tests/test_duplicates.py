@@ -145,8 +145,8 @@ def test_result_that_cannot_be_read_back_aborts_even_if_the_error_is_caught(
         with pytest.raises(UsageError, match="no JSON representation"):
             tx.store_result(object())
 
-    with beta.transaction(idempotency_key=counter.id):
-        pass
+    with beta.transaction(idempotency_key=counter.id) as tx:
+        tx.db.execute("set transaction read only")
     with pytest.raises(AlreadyCommittedError) as repeated, beta.transaction(idempotency_key=counter.id):
         pass
     with pytest.raises(LookupError):

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { createHash, randomUUID } from "node:crypto";
+import { text } from "node:stream/consumers";
 import { after, describe, it } from "node:test";
 import { Assent, type Database, TransactionAbortedError, TransactionAlreadyCommittedError } from "@assent/client";
 import { mysql } from "@assent/client/mysql2";
 import { postgres } from "@assent/client/pg";
 import mysql2 from "mysql2/promise";
 import pg from "pg";
-import { coordinator, ignore, insert, serve, Site } from "./support.mjs";
+import { coordinator, ignore, insert, POST, serve, Site } from "./support.mjs";
 
 type Db = { query(sql: string): Promise<unknown> };
 
@@ -67,28 +68,38 @@ for (const [site, database] of [
             assert.equal(await assent.transaction(options, mustNotRun), undefined);
         });
 
-        it("abort if another transaction has taken the row meanwhile", async () => {
-            const id = randomUUID();
-            const first = await assent.transaction({ idempotencyKey: id }, (tx) => tx.id);
-            const [row] = await site.query(`SELECT key_hash FROM assent_key WHERE transaction_id = '${first}'`);
-            const second = randomUUID();
-            const hash = createHash("sha256").update(`${site.participant.id}\n${second}`).digest("hex");
+        it("abort before the callback if the row appears after the search", async (t) => {
+            const key = randomUUID();
+            const hash = createHash("sha256").update(`${site.participant.id}\n${key}`).digest("hex");
+            const first = await assent.transaction({ idempotencyKey: randomUUID() }, (tx) => tx.id);
+            const slow = await serve((request, response) => {
+                void (async () => {
+                    await site.query(`UPDATE assent_key SET key_hash = '${hash}' WHERE transaction_id = '${first}'`);
+                    const headers = { "content-type": "application/json" };
+                    const reply = await fetch(coordinator + request.url, {
+                        ...POST,
+                        headers,
+                        body: await text(request),
+                    });
+                    response.writeHead(reply.status, headers).end(await reply.text());
+                })();
+            });
+            t.after(slow.close);
 
             await assert.rejects(
-                assent.transaction({ idempotencyKey: second }, async ({ db }) => {
-                    await db.query(insert(second));
-                    await assent.outside(() =>
-                        site.query(
-                            `UPDATE assent_key SET key_hash = '${hash}' WHERE key_hash = '${String(row?.["key_hash"])}'`,
-                        ),
-                    );
-                }),
+                site.assent(database, slow.url).transaction({ idempotencyKey: key }, mustNotRun),
                 TransactionAbortedError,
             );
-            await site.assertAbsent(second);
         });
     });
 }
+
+it("commits a key whose callback makes its branch read-only", async () => {
+    const assent = alpha.assent(postgres(pgPool));
+    const options = { idempotencyKey: randomUUID() };
+    await assent.transaction(options, ({ db }) => db.query("SET TRANSACTION READ ONLY"));
+    await assert.rejects(assent.transaction(options, mustNotRun), TransactionAlreadyCommittedError);
+});
 
 it("rejects storeResult in a service without a database", async () => {
     const assent = new Assent({ coordinators: coordinator, name: "gateway" });

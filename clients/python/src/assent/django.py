@@ -59,12 +59,13 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
         vars(function).update(_non_atomic_requests={*getattr(function, "_non_atomic_requests", ()), self.using})
 
     async def look_up(self, sql: str, cleanup: AsyncExitStack) -> Any:
-        return first_value(connections[self.using], sql)
+        return first_value(self._own_connection(), sql)
 
     def release_thread(self) -> None:
         connections.close_all()
 
-    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
+    def _own_connection(self) -> BaseDatabaseWrapper:
+        """Returns the thread's connection, which no other process shares."""
         connection = connections[self.using]
         require_postgresql(connection.vendor)
         require_own_pool(getattr(connection, "pool", None))
@@ -72,6 +73,10 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
         if is_inherited(vars(connection)) and not connection.in_atomic_block:
             # Django then reconnects. Closing the connection would also end it for the parent process.
             connection.connection = None
+        return connection
+
+    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
+        connection = self._own_connection()
         guard_connections()
         try:
             enclosed = connection.in_atomic_block or not connection.get_autocommit()

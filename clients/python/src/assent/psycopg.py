@@ -60,6 +60,7 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
         vars(pool).setdefault("putconn", putconn)
 
     async def look_up(self, sql: str, cleanup: AsyncExitStack) -> Any:
+        require_own_pool(self._pool)
         return await raw_value(take_loan(self, cleanup) or await self.lend(cleanup), sql)
 
     async def has_uncommitted_work(self, db: C) -> bool:

@@ -2,7 +2,7 @@ import type { Isolation } from "../api/database.js";
 import { AssentError, BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import type { Query } from "./connection.js";
 import { describeIncompleteRollback, findIrreversibleWrite } from "./engines.js";
-import { insertKey, type KeyRow } from "./key-table.js";
+import { type KeyRow, storeResult } from "./key-table.js";
 
 /** The statements of one branch. Both IDs have been validated, so they are safe in SQL text. */
 export interface Dialect {
@@ -12,7 +12,7 @@ export interface Dialect {
     enter(isolation: Isolation | undefined, millis: number): Promise<unknown>;
     /** Throws if an error that the application has caught has ended the transaction. */
     check?(): Promise<unknown>;
-    /** Inserts the row of the initiator's idempotency key, if it has one, and prepares. */
+    /** Stores any result of the initiator's idempotency key, and prepares. */
     prepare(key?: KeyRow): Promise<void>;
     /** Commits a local transaction. Only the resolver commits a branch. */
     commit?(): Promise<unknown>;
@@ -66,10 +66,10 @@ export function postgresDialect(query: Query, transaction: string, participant: 
                 throw new AssentError("A statement has ended or reset the branch");
         },
         async prepare(key) {
-            const insert = key ? `${insertKey(`${String(schema)}.assent_key`, key, true)}; ` : "";
+            const update = storeResult(`${String(schema)}.assent_key`, key, true);
             // The resolver needs a branch of the pool's role. Deferred triggers run first, in the application's role.
             const [name] = await query(
-                `SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE ${String(role)}; ${insert}` +
+                `SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE ${String(role)}; ${update ? `${update}; ` : ""}` +
                     `SELECT ${String(schema)}.assent_leave(${ids})`,
             );
             await query(`PREPARE TRANSACTION '${String(name)}'`);
@@ -91,7 +91,8 @@ export function mysqlDialect(query: Query, transaction: string, participant: str
             await run(`XA START ${xid}`, `CALL assent_enter(${ids}, ${millis})`);
         },
         async prepare(key) {
-            if (key) await run(insertKey("assent_key", key, false));
+            const update = storeResult("assent_key", key, false);
+            if (update) await run(update);
             await run(`CALL assent_leave(${ids})`);
             const write = await findIrreversibleWrite(query);
             if (write) throw new UsageError(write);

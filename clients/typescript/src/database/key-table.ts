@@ -24,13 +24,18 @@ export function literal(text: string, postgres: boolean): string {
     return postgres ? `convert_from(decode('${hex}', 'hex'), 'UTF8')` : `X'${hex}'`;
 }
 
-/** Returns the statement that inserts the row. The hashes and the ID are safe in SQL text. */
-export function insertKey(table: string, { key, operation, transaction, result }: KeyRow, postgres: boolean): string {
-    const stored = result === undefined ? "NULL" : literal(result, postgres);
+/** Returns the statement that inserts the row without its result. The hashes and the ID are safe in SQL text. */
+export function insertKey({ key, operation, transaction }: KeyRow): string {
     return (
-        `INSERT INTO ${table} (key_hash, operation_hash, transaction_id, key_state, result_json) ` +
-        `VALUES ('${key}', '${operation}', '${transaction}', 'C', ${stored})`
+        "INSERT INTO assent_key (key_hash, operation_hash, transaction_id, key_state) " +
+        `VALUES ('${key}', '${operation}', '${transaction}', 'C')`
     );
+}
+
+/** Returns the statement that stores the row's result, if it has one. */
+export function storeResult(table: string, row: KeyRow | undefined, postgres: boolean): string | undefined {
+    if (row?.result === undefined) return undefined;
+    return `UPDATE ${table} SET result_json = ${literal(row.result, postgres)} WHERE key_hash = '${row.key}'`;
 }
 
 /** Reads a key's row outside any branch. */

@@ -10,7 +10,7 @@ import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dia
 import { followsEarlierError } from "./driver-queries.js";
 import { Guard } from "./guard.js";
 import { BranchIsolation } from "./isolation.js";
-import type { KeyRow } from "./key-table.js";
+import { insertKey } from "./key-table.js";
 import { setsUpLoans } from "./loan-setup.js";
 import { localMysqlDialect, localPostgresDialect } from "./local-dialects.js";
 import type { Participant } from "./participant-config.js";
@@ -97,6 +97,8 @@ export class LocalBranch<Db> {
     private async begin(level: Isolation | undefined): Promise<void> {
         const { scope } = this;
         scope.backend = await this.dialect.enter(level, Math.min(MAX_TIMEOUT, scope.deadline.left + SERVER_MARGIN));
+        // The row comes first, because the application may make the branch read-only.
+        if (scope.key && !this.participant.findKey) await this.connection.query(insertKey(scope.key));
     }
 
     /** Returns the same branch for another scope. */
@@ -233,9 +235,9 @@ export class LocalBranch<Db> {
     }
 
     /** Prepares the branch for the resolver. For a local transaction, it only checks that all work can commit. */
-    async prepare(key?: KeyRow): Promise<void> {
+    async prepare(): Promise<void> {
         try {
-            await this.scope.inTime(this.connection.requireStandby(() => this.dialect.prepare(key)));
+            await this.scope.inTime(this.connection.requireStandby(() => this.dialect.prepare(this.scope.key)));
         } catch (error) {
             await this.connection.release(true);
             throw this.failPrepare(error);

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { summaryOf, TransactionAbortedError, UsageError, warn } from "../api/errors.js";
+import type { KeyRow } from "../database/key-table.js";
 import { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
 import { labelled } from "./abort-cause.js";
@@ -87,6 +88,8 @@ export class Scope {
     autocommits = false;
     /** The server process of the service's own branch on PostgreSQL. */
     backend: unknown;
+    /** The row of the initiator's idempotency key, which its branch stores. */
+    key: KeyRow | undefined;
     /** Present after `limitStalls`. */
     stalls: StallDetector | undefined;
 

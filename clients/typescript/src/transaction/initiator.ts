@@ -63,6 +63,7 @@ export async function initiate<Db, T>(
     const { id, committed } = await begin(coordinators, name, { ...options, protocol }, timeout, keyed?.key);
     if (keyed && committed) return (await keyed.repeatCommitted(id, committed)) as T;
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
+    scope.key = keyed?.rowOf(id);
     const { result, hasBranch } = await prepare(service, scope, options, keyed, work);
     const reply = await commit(service, scope, new Deadline(commitTimeout)).catch((error: unknown) => {
         if (error instanceof OutcomeUnknownError && scope.hooks.length > 0)
@@ -110,12 +111,12 @@ async function prepare<Db, T>(
         });
         const result = await service.run(scope, local, work);
         scope.finish();
-        const hasBranch = local !== undefined && (local.used || keyed !== undefined);
+        const hasBranch = local !== undefined && (local.used || scope.key !== undefined);
         if (local && hasBranch) {
-            const key = keyed?.rowOf(id, result);
+            if (scope.key) scope.key.result = keyed?.textOf(result);
             if (scope.hooks.length > 0) service.watcher?.requireCapacity();
             local.list();
-            await local.prepare(key);
+            await local.prepare();
         } else {
             await local?.rollBack();
         }

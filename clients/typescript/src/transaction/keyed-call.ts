@@ -80,11 +80,14 @@ export class KeyedCall {
         return restore(stored);
     }
 
-    /** Returns the row to insert after the callback, or throws if its result cannot be stored. */
-    rowOf(transaction: string, value: unknown): KeyRow {
+    rowOf(transaction: string): KeyRow {
+        return { key: this.key, operation: this.operation, transaction, result: undefined };
+    }
+
+    /** Returns the callback's result if it is to be stored, or throws if it cannot be. */
+    textOf(value: unknown): string | undefined {
         try {
-            const result = this.options.storeResult ? store(value, "result") : undefined;
-            return { key: this.key, operation: this.operation, transaction, result };
+            return this.options.storeResult ? store(value, "result") : undefined;
         } catch (cause) {
             throw new UsageError(`The transaction's result cannot be stored. ${messageOf(cause)}`, { cause });
         }

@@ -23,6 +23,7 @@ from .standby import require_standby
 
 _FAILED_TRANSACTION = "25P02"
 _NOT_SUPPORTED = "0A000"
+_UNIQUE_VIOLATION = "23505"
 _UNDEFINED_FUNCTION = "42883"
 _INSUFFICIENT_PRIVILEGE = "42501"
 # A deferred constraint, a serialization failure, a deadlock, or the exception of a trigger.
@@ -91,7 +92,7 @@ class LocalBranch[D]:
         # Both IDs have been validated, and can contain no quote.
         self._arguments = f"'{scope.id}', '{participant.id}'"
         self.commit_state = CommitState.UNCOMMITTED
-        # The initiator's idempotency key, which is stored just before the prepare.
+        # The initiator's idempotency key, which is stored first, because the application may make the branch read-only.
         self.key_row: KeyRow | None = None
 
     @property
@@ -130,7 +131,11 @@ class LocalBranch[D]:
             )
             self._role, backend = await self._local.query(f"SELECT {columns} FROM {enter}")
             effects_of(self._scope).work.backend = int(backend)
+            if self.key_row:
+                await self._local.query(self.key_row.insert_into(self._schema))
         except Exception as error:
+            if self.key_row and sqlstate(error) == _UNIQUE_VIOLATION:
+                raise self._scope.abort("Another transaction has taken the idempotency key. Retry with it.") from error
             if sqlstate(error) == _UNDEFINED_FUNCTION:
                 detail = (
                     "Assent's routines are not on the search_path. Add their schema (usually public) to the path, "
@@ -201,8 +206,8 @@ class LocalBranch[D]:
 
     async def _leave(self) -> None:
         await self._restore_role()
-        if self.key_row:
-            await self._local.query(self.key_row.insert_into(self._schema))
+        if self.key_row and self.key_row.result is not None:
+            await self._local.query(self.key_row.store_result_in(self._schema, self.key_row.result))
         self._name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
         try:
             with require_standby(self._local.driver_connection):

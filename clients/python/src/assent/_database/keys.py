@@ -22,10 +22,14 @@ class KeyRow:
 
     def insert_into(self, schema: str) -> str:
         """Returns the statement that inserts the row. The hashes and the ID are safe in SQL text."""
-        result = "NULL" if self.result is None else literal(self.result)
         return (
-            f"INSERT INTO {schema}.assent_key (key_hash, operation_hash, transaction_id, key_state, result_json) "
-            f"VALUES ('{self.key}', '{self.operation}', '{self.transaction_id}', 'C', {result}) RETURNING 1"
+            f"INSERT INTO {schema}.assent_key (key_hash, operation_hash, transaction_id, key_state) "
+            f"VALUES ('{self.key}', '{self.operation}', '{self.transaction_id}', 'C') RETURNING 1"
+        )
+
+    def store_result_in(self, schema: str, result: str) -> str:
+        return (
+            f"UPDATE {schema}.assent_key SET result_json = {literal(result)} WHERE key_hash = '{self.key}' RETURNING 1"
         )
 
 

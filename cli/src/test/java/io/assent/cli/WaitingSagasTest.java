@@ -54,6 +54,22 @@ class WaitingSagasTest {
     }
 
     @Test
+    void cancelWarnsIfItCannotHaveStoppedAWaitingCall() {
+        report(HOTEL);
+        Map<String, Object> saga =
+                Map.of("id", WAITING, "name", "stay", "phase", "FINISHED", "cancelCause", "EXCEPTION", "stepCount", 0);
+        node.respond(
+                "POST /v1/sagas/" + WAITING + "/cancel",
+                200,
+                Map.of("saga", saga, "steps", List.of(), "nested", List.of()));
+
+        assertThat(node.run("sagas cancel --by anna --reason r", WAITING)
+                        .expect(ExitCode.DEGRADED)
+                        .err())
+                .contains("may start it anew");
+    }
+
+    @Test
     void waitingListsEachSagaWithTheRemainingTimeAndExplainsBlockedOnes() {
         report(HOTEL, SHOP);
 

@@ -56,6 +56,10 @@ public abstract class InterventionCommand implements Callable<Integer> {
         }
         SagaView view = response.as(SagaView.class);
         printer.result(view, new SagaReport(view).lines());
+        List<String> warnings = warningsAbout(view, options);
+        if (!warnings.isEmpty()) {
+            return printer.warn(warnings);
+        }
         return switch (view.saga().phase()) {
             case "FAILED" -> printer.warn(List.of("The request was accepted, but the saga has a failed step."));
             case "ENDING" -> {
@@ -64,6 +68,11 @@ public abstract class InterventionCommand implements Callable<Integer> {
             }
             default -> ExitCode.OK.code();
         };
+    }
+
+    /** Returns why an accepted request has not had the effect that the operator expects. */
+    List<String> warningsAbout(SagaView view, GlobalOptions global) {
+        return List.of();
     }
 
     /** Implements {@code assent sagas cancel}. */
@@ -80,6 +89,19 @@ public abstract class InterventionCommand implements Callable<Integer> {
         @Override
         public Integer call() {
             return send(ApiPaths.SAGA_CANCEL, null, reason);
+        }
+
+        /** Compares names, because each attempt of a waiting call has a saga with another ID. */
+        @Override
+        List<String> warningsAbout(SagaView view, GlobalOptions global) {
+            boolean mayRunAgain = !"OPERATOR".equals(view.saga().cancelCause())
+                    && Resumptions.fetchOrWarn(global.client(), global.printer()::progress)
+                            .hasName(view.saga().name());
+            return mayRunAgain
+                    ? List.of(
+                            "The saga had already been cancelled, so this request has changed nothing, and its service"
+                                    + " may start it anew. To stop that, see \"Sagas that wait to be resumed\" in the manual.")
+                    : List.of();
         }
     }
 

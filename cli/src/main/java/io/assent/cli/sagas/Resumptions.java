@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Fetches and formats the sagas that services report as waiting to be resumed, or as blocked. */
 public record Resumptions(ResumptionsView view) {
@@ -55,6 +56,10 @@ public record Resumptions(ResumptionsView view) {
             }
         }
         return findings;
+    }
+
+    boolean hasName(@Nullable String name) {
+        return has(saga -> saga.name().equals(name));
     }
 
     /** Returns the table of all sagas. */

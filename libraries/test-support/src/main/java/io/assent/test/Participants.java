@@ -4,6 +4,7 @@ import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.saga.SagaResumer;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
+import io.assent.participant.internal.xa.store.TransactionKeyTable;
 import io.assent.protocol.TransactionId;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,9 @@ final class Participants implements DestructionAwareBeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof TransactionKeyTable keys) {
+            keys.forgetOtherClusters();
+        }
         if (requiresDestruction(bean)) {
             beans.add(bean);
         }

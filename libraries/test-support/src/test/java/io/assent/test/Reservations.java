@@ -29,8 +29,8 @@ class Reservations {
             work.run();
         }
 
-        @Saga(autoResume = true)
-        void finish(List<String> items) {
+        @Saga(idempotencyKey = "#p0", autoResume = true)
+        void finish(String order, List<String> items) {
             items.forEach(reservations::reserve);
         }
 

@@ -89,7 +89,8 @@ class ResumedSagaIT extends StoreFixture {
     @Test
     void sagaWithAutoResumeFinishesWithoutARepeatedCall() {
         assent.crashOnce("reserve", Point.AFTER_STEP);
-        assertThatThrownBy(() -> orders.finish(List.of("cup", "pot"))).isInstanceOf(SagaInProgressException.class);
+        assertThatThrownBy(() -> orders.finish(order, List.of("cup", "pot")))
+                .isInstanceOf(SagaInProgressException.class);
 
         assertThat(assent.resumeSagas()).isEqualTo(1);
 
@@ -103,14 +104,15 @@ class ResumedSagaIT extends StoreFixture {
     @Tag("S23")
     void sagaThatAnOperatorHasCancelledIsNotResumed(@Autowired JdbcClient jdbc) {
         assent.crashOnce("reserve", Point.AFTER_STEP);
-        assertThatThrownBy(() -> orders.finish(List.of("cup", "pot"))).isInstanceOf(SagaInProgressException.class);
+        assertThatThrownBy(() -> orders.finish(order, List.of("cup", "pot")))
+                .isInstanceOf(SagaInProgressException.class);
         SagaContext saga = SagaContext.of(jdbc.sql("select saga_url from assent_saga_key where due_at is not null")
                 .query(String.class)
                 .single());
         RestClient.create()
                 .post()
                 .uri(assent.coordinatorUrl().resolve("/v1/sagas/" + saga + "/cancel"))
-                .body(Map.of("reason", "The customer has called"))
+                .body(Map.of("by", "ada", "reason", "The customer has called"))
                 .retrieve()
                 .toBodilessEntity();
         assent.assertSagaCancelled();

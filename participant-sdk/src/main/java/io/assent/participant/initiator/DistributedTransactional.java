@@ -84,8 +84,8 @@ public @interface DistributedTransactional {
     /**
      * A SpEL expression for the idempotency key, such as {@code "'pay-' + #order.id"}. A null or blank result means no
      * key, but a null part of a concatenation is rejected. Keys are scoped by {@code spring.application.name}, and only
-     * their hash is stored. A participant keeps a key in its database, for the coordinators' retention period after the
-     * commit.
+     * their hash is stored. A participant keeps a key in its database, for the coordinators' retention period from the
+     * attempt that has committed.
      *
      * <p>If a transaction with the key has committed, the method is not invoked: a {@code void} method returns, and any
      * other returns its {@linkplain #storeResult stored result} or throws {@link

@@ -105,7 +105,7 @@ public @interface Saga {
      * Whether the service finishes the call by itself. The method's arguments, and the values of any {@code
      * ActionContext} beans, are stored as JSON in the service's database. After a crash, a shutdown or an exception
      * that is not {@linkplain #finalFor final}, any instance repeats the call with a back-off, as a caller with the same
-     * {@link #idempotencyKey} would. A call without a key receives a random one.
+     * {@link #idempotencyKey} would. Every call needs such a key.
      *
      * <p>If the first attempt fails, the caller receives {@link SagaInProgressException}, because the saga may still
      * succeed. A response with an error status ends the call, and is not repeated. The method is identified by the

@@ -21,6 +21,7 @@ import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -40,8 +41,8 @@ import org.springframework.transaction.annotation.Transactional;
 @SuppressWarnings("NullAway.Init")
 abstract class KeyRowContract {
 
-    private static final Receipt CUP = new Receipt("cup \u2615", 10);
-    private static final Callable<Receipt> MUST_NOT_RUN = () -> fail("The work has run");
+    static final Receipt CUP = new Receipt("cup \u2615", 10);
+    static final Callable<Receipt> MUST_NOT_RUN = () -> fail("The work has run");
 
     record Receipt(String item, int price) {}
 
@@ -90,13 +91,13 @@ abstract class KeyRowContract {
         }
     }
 
-    private JdbcService service;
+    JdbcService service;
     private ForgetfulCoordinator coordinator;
-    private Shop shop;
+    Shop shop;
 
     abstract String newDatabase();
 
-    private void with(ContextConsumer<AssertableWebApplicationContext> test) {
+    void with(ContextConsumer<AssertableWebApplicationContext> test) {
         JdbcService.withoutAssentProperties()
                 .withBean(ForgetfulCoordinator.class)
                 .withBean(JdbcService.class)
@@ -195,6 +196,50 @@ abstract class KeyRowContract {
         });
     }
 
+    private void storeRowOfAnEarlierIncarnation() {
+        new ResourceDatabasePopulator(new ClassPathResource("stored/transaction-key.sql"))
+                .execute(Objects.requireNonNull(service.jdbc().getDataSource()));
+    }
+
+    @Test
+    @Tag("K4")
+    void keyFromBeforeARestoreOutlastsAHorizonThatHasPassedNoLaterKey() {
+        with(application -> {
+            storeRowOfAnEarlierIncarnation();
+            coordinator.horizons = List.of(InProcessCoordinator.issue().toString());
+            shop.order("later", 10, selling("later"));
+
+            application.getBean(TransactionKeyTable.class).deleteExpired();
+
+            assertThat(states()).hasSize(2);
+        });
+    }
+
+    @Test
+    @Tag("K3")
+    void attemptThatHasNotNoticedItsAbortDoesNotFailItsRetry() {
+        with(_ -> {
+            CompletableFuture<String> retryRuns = new CompletableFuture<>();
+            CompletableFuture<String> firstHasEnded = new CompletableFuture<>();
+            List<CompletableFuture<Object>> retry = new ArrayList<>();
+            Scenario.catching(() -> shop.create("7", () -> {
+                TransactionContext first = TransactionContext.current();
+                coordinator.abort(first.id(), "operator", first.deadline());
+                retry.add(CompletableFuture.supplyAsync(() -> Scenario.catching(() -> shop.create("7", () -> {
+                    retryRuns.complete("");
+                    firstHasEnded.join();
+                    return CUP;
+                }))));
+                retryRuns.join();
+                return new Receipt("aborted", 0);
+            }));
+            firstHasEnded.complete("");
+
+            assertThat(retry.getFirst().join())
+                    .isEqualTo(ResponseEntity.status(201).body(List.of(CUP)));
+        });
+    }
+
     @Test
     @Tag("K4")
     void keyEndsWithTheRetentionOfItsTransaction() {
@@ -206,6 +251,7 @@ abstract class KeyRowContract {
             shop.order("retained", 10, selling("retained"));
             coordinator.horizons = List.of(coordinator.lostUpTo);
 
+            storeRowOfAnEarlierIncarnation();
             shop.order("reused", 99, selling("again"));
             application.getBean(TransactionKeyTable.class).deleteExpired();
 
@@ -242,8 +288,7 @@ abstract class KeyRowContract {
             assertThatThrownBy(() -> shop.order("of the last release", 10, MUST_NOT_RUN))
                     .isInstanceOf(TransactionAlreadyCommittedException.class);
 
-            new ResourceDatabasePopulator(new ClassPathResource("stored/transaction-key.sql"))
-                    .execute(Objects.requireNonNull(service.jdbc().getDataSource()));
+            storeRowOfAnEarlierIncarnation();
             coordinator.lostUpTo = "~";
 
             assertThat(shop.order("order-1", 10, MUST_NOT_RUN)).isEqualTo(new Receipt("cup", 10));

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -25,6 +26,13 @@ class BackgroundResumptionTest extends HotelFixture {
 
     private static final AtomicInteger FAILURES = new AtomicInteger();
 
+    /** Stands for a value that only the application's own call can read. */
+    public static final class Request {
+        public static volatile @Nullable String header;
+
+        private Request() {}
+    }
+
     @EnableAsync(proxyTargetClass = true)
     static class Tours {
 
@@ -35,7 +43,13 @@ class BackgroundResumptionTest extends HotelFixture {
         }
 
         @Async
-        @Saga(name = "tour", idempotencyKey = "#stay.guest", autoResume = true, storeResult = true)
+        @Saga(
+                name = "tour",
+                idempotencyKey = "#stay.guest",
+                fingerprint =
+                        "T(java.util.Objects).requireNonNull(T(io.assent.participant.sagas.BackgroundResumptionTest$Request).header)",
+                autoResume = true,
+                storeResult = true)
         public CompletableFuture<String> book(Stay stay) throws Exception {
             String booking = steps.room(stay);
             if (FAILURES.getAndDecrement() > 0) {
@@ -59,9 +73,11 @@ class BackgroundResumptionTest extends HotelFixture {
     void failedCallIsReportedUntilALaterAttemptHasSucceeded() throws Exception {
         Tours tours = service.getBean(Tours.class);
         FAILURES.set(Integer.MAX_VALUE);
+        Request.header = "7";
         assertThatThrownBy(() -> tours.book(ADA).join()).hasCauseInstanceOf(SagaInProgressException.class);
         await().atMost(Duration.ofMinutes(2)).until(() -> !coordinator.resumptionReports.isEmpty());
 
+        Request.header = null;
         FAILURES.set(1);
         await().atMost(Duration.ofMinutes(2))
                 .until(() -> !coordinator.resumptionReports.getLast().contains("tour"));
@@ -73,6 +89,7 @@ class BackgroundResumptionTest extends HotelFixture {
                 .contains("\"name\":\"tour\"", "\"blocked\":false")
                 .doesNotContain("4711");
         assertThat(guests(hotel)).containsExactly("ada");
+        Request.header = "7";
         assertThat(tours.book(ADA).join()).isEqualTo("booking-ada");
     }
 }

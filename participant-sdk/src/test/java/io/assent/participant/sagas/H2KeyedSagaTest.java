@@ -181,8 +181,11 @@ class H2KeyedSagaTest extends KeyedSagaContract {
         assertThatThrownBy(call::run).isInstanceOf(NoSeatException.class);
 
         assertThatThrownBy(call::run)
-                .isInstanceOf(SagaRejectedException.class)
-                .hasMessageContainingAll(NoSeatException.class.getName(), "12A");
+                .hasMessageContaining(NoSeatException.class.getName())
+                .hasMessageNotContaining("12A")
+                .isInstanceOfSatisfying(
+                        SagaRejectedException.class,
+                        rejection -> assertThat(rejection.originalMessage()).isEqualTo("12A"));
     }
 
     @Test
@@ -284,19 +287,25 @@ class H2KeyedSagaTest extends KeyedSagaContract {
         assertThat(TOURISTS).hasSize(hadReturned ? 1 : 2);
     }
 
-    @Test
-    void failureAfterTheGracePeriodOfAShutdownLeavesTheSagaToBeResumed() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyAFailureThatAShutdownMayHaveCausedLeavesTheSagaToBeResumed(boolean interrupted) {
         ShutdownWatch shutdown = service.getBean(ShutdownWatch.class);
-        Lra saga = cancelAfter("ada", () -> {
-            steps.room(ADA);
-            shutdown.stop();
-        });
+        assertFails(
+                "no flight",
+                () -> trips().book("ada", () -> {
+                    shutdown.stop();
+                    throw new IllegalStateException("no flight", interrupted ? new InterruptedException() : null);
+                }));
         shutdown.start();
 
-        trips().book("ada", () -> steps.room(ADA));
+        assertThat(coordinator.last().status).isEqualTo(interrupted ? "Active" : "Cancelled");
+    }
 
-        assertThat(saga.status).isEqualTo("Closed");
-        assertThat(steps.compensated()).isEmpty();
+    @Test
+    void callThatIsToFinishByItselfNeedsAKey() {
+        assertFails("Require the key", () -> trips().tour(" ", ADA));
+        assertThat(TOURISTS).isEmpty();
     }
 
     @Test
@@ -308,7 +317,7 @@ class H2KeyedSagaTest extends KeyedSagaContract {
                 .forEach(url -> coordinator.add(url).status = statuses.next());
 
         assertThat(trips().reserve("returned", () -> BOB)).isEqualTo(ADA);
-        assertFails("com.example.FullException: No room", () -> trips().reserve("rejected", () -> BOB));
+        assertFails("com.example.FullException", () -> trips().reserve("rejected", () -> BOB));
         assertThat(resume()).isEqualTo(1);
         assertThat(TOURISTS).containsExactly("bob of null");
     }

@@ -148,7 +148,7 @@ abstract class KeyedSagaContract extends HotelFixture {
     }
 
     /** Calls {@link Trips#tour}, whose first execution fails after a step. With {@code crash}, its saga stays active. */
-    Lra failTour(@Nullable String key, boolean crash) {
+    Lra failTour(String key, boolean crash) {
         TOURS.add(() -> {
             steps.room(ADA);
             coordinator.current().rejection = crash ? 403 : 0;
@@ -336,7 +336,7 @@ abstract class KeyedSagaContract extends HotelFixture {
     @Tag("S23")
     void serviceFinishesACallWithItsArgumentsAndContext(boolean crash) {
         TENANT.set("acme");
-        Lra first = failTour(null, crash);
+        Lra first = failTour("ada", crash);
         TENANT.remove();
         TOURS.add(this::bookRoom);
 

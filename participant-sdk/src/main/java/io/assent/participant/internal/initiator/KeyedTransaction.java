@@ -26,11 +26,13 @@ import io.assent.protocol.api.TransactionView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -79,6 +81,9 @@ final class KeyedTransaction {
     private final String key;
     private final String operation;
     private final Deadline waitUntil;
+
+    /** The earlier attempts that this call has seen abort. Their work may still be running. */
+    private final Set<TransactionId> abortedAttempts = new HashSet<>();
 
     /** Whether the work has returned its {@link #result}. It may instead commit by throwing a checked exception. */
     private boolean hasReturned;
@@ -149,6 +154,7 @@ final class KeyedTransaction {
             if (hasCommitted(ended)) {
                 return withStoredResult(id, ended);
             }
+            abortedAttempts.add(id);
         }
         throw new CannotCreateTransactionException("All " + MAX_ATTEMPTS + " attempts with this idempotency key have"
                 + " aborted, and none has committed. Fix the cause, then retry with a new key.");
@@ -351,15 +357,29 @@ final class KeyedTransaction {
 
     /** Stores the key's row, and throws if the transaction must not commit. */
     void beforePrepare(TransactionContext context) {
+        if (table == null) {
+            return;
+        }
         String stored = codec != null && hasReturned ? codec.write(result) : null;
-        if (!local.storeKey(context, new KeyTable.Row(key, operation, context.id(), stored))) {
-            if (context.deadline().isOver()) {
-                ContextState.of(context).setRollbackOnly(AbortReason.of(AbortReason.Code.TIMEOUT));
-                return; // The deadline has ended the branch.
-            }
+        deleteRowOfAbortedAttempt();
+        boolean isStored = !context.deadline().isOver()
+                && local.storeKey(context, new KeyTable.Row(key, operation, context.id(), stored));
+        if (!isStored && context.deadline().isOver()) {
+            ContextState.of(context).setRollbackOnly(AbortReason.of(AbortReason.Code.TIMEOUT));
+        } else if (!isStored) {
             // The other transaction's row is invisible while it is undecided.
             throw new TransactionInProgressException(
                     findRow().map(found -> found.row().transaction()).orElse(context.id()));
+        }
+    }
+
+    /** An attempt that has not noticed its abort can store its row while this one runs. */
+    private void deleteRowOfAbortedAttempt() {
+        if (!abortedAttempts.isEmpty()) {
+            findRow()
+                    .filter(found -> !found.provesCommit()
+                            && abortedAttempts.contains(found.row().transaction()))
+                    .ifPresent(found -> Objects.requireNonNull(table).delete(found.row()));
         }
     }
 

@@ -24,7 +24,7 @@ record FinalExceptions(List<Class<? extends Throwable>> types) {
     Throwable recreate(Rejected stored) {
         return copyOf(stored)
                 .filter(copy -> Objects.equals(copy.getMessage(), stored.message()))
-                .orElseGet(() -> new SagaRejectedException(stored.type(), String.valueOf(stored.message())));
+                .orElseGet(() -> new SagaRejectedException(stored.type(), stored.message()));
     }
 
     private Optional<Throwable> copyOf(Rejected stored) {

@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param expectsResult false if a repeated call simply returns
  * @param result stores the result for a repeated call, or null
  * @param arguments the text from which the service can repeat the call by itself, or null
- * @param repeatedKey the key's hash if the service itself makes this call, and otherwise null. The definition's key and
- *     fingerprint are then ignored, because their expressions may yield other values than for the original call
+ * @param repeatedKey the key's hash if the service itself makes this call, and otherwise null.
  */
 record KeyedCall(
         SagaDefinition definition,

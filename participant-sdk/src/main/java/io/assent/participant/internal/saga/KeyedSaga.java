@@ -27,6 +27,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
@@ -62,6 +63,9 @@ final class KeyedSaga implements SagaLifecycle {
 
     /** Whether other calls should not wait for the lease, as when the saga may still be active after a failure. */
     private boolean givesUpLease;
+
+    /** Whether the work has failed during a shutdown, and leaves its saga active as a crash would. */
+    private boolean isLeftToOthers;
 
     /** Whether this call's own exception is the key's final outcome. */
     private boolean hasRejected;
@@ -139,7 +143,8 @@ final class KeyedSaga implements SagaLifecycle {
         try {
             result = work.run();
         } catch (Throwable failure) {
-            if (call.finalExceptions().include(failure.getClass())) {
+            isLeftToOthers = keys.isStopping() && (isWaiting() || ShutdownWatch.mayHaveCaused(failure));
+            if (!isLeftToOthers && call.finalExceptions().include(failure.getClass())) {
                 reject(failure);
             }
             throw failure;
@@ -152,14 +157,13 @@ final class KeyedSaga implements SagaLifecycle {
     }
 
     /**
-     * Stores a final exception, unless the saga has ended or the application is stopping. A step that comes too late
+     * Stores a final exception, unless the saga has ended. A step that comes too late
      * for its saga fails with status 409, which the application can mistake for a rejection.
      */
     private void reject(Throwable failure) {
         SagaContext saga = Objects.requireNonNull(execution).saga();
         try {
-            hasRejected = !keys.isStopping()
-                    && client.requests().statusOfKey(saga).equals(Optional.of(SagaStatus.ACTIVE))
+            hasRejected = client.requests().statusOfKey(saga).equals(Optional.of(SagaStatus.ACTIVE))
                     && keys.table().storeOutcome(key, saga, SagaOutcome.Rejected.of(failure));
         } catch (RuntimeException e) {
             LOG.warn("Failed to store a final exception, so a repeated call may run again: saga={}", saga, e);
@@ -205,11 +209,13 @@ final class KeyedSaga implements SagaLifecycle {
         SagaContext saga = Objects.requireNonNull(execution).saga();
         if (isWaiting() && isError.test(result)) {
             // The caller must not receive an error while the service could still repeat the call.
+            String problem = "The saga " + saga + " has responded with an error, but the service may repeat it.";
             try {
-                keys.waitingCalls().finishDurably(key, saga);
-            } catch (RuntimeException e) {
-                throw new SagaInProgressException(
-                        "The saga " + saga + " has responded with an error, but the service may repeat it.", e);
+                if (!keys.waitingCalls().finishDurably(key, saga)) {
+                    throw new SagaInProgressException(problem, null);
+                }
+            } catch (DataAccessException e) {
+                throw new SagaInProgressException(problem, e);
             }
             LOG.info("A saga has responded with an error, so its call is not repeated: saga={}", saga);
         } else {
@@ -372,7 +378,7 @@ final class KeyedSaga implements SagaLifecycle {
     /** Cancels the saga, unless the shutdown may have caused the failure. Another instance can then resume it. */
     @Override
     public void cancel(SagaContext saga, String cause, String text) {
-        if (keys.isStopping() && !hasRejected && cause.equals("exception")) {
+        if (isLeftToOthers) {
             givesUpLease = true;
             LOG.info("The application is stopping, and leaves a saga to be resumed: saga={}", saga);
         } else {

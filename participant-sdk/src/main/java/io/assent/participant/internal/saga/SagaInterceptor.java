@@ -8,7 +8,6 @@ import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.Sagas;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -70,12 +69,15 @@ public final class SagaInterceptor implements MethodInterceptor {
     }
 
     private KeyedCall keyedCallOf(MethodInvocation invocation, SagaSettings config) {
-        SagaDefinition definition = config.definitionOf(invocation);
         StepArguments stored = config.arguments();
-        if (stored != null && definition.idempotencyKey() == null) {
-            definition = definition.withIdempotencyKey(UUID.randomUUID().toString());
-        }
         String repeatedKey = stored == null ? null : RepeatedCall.keyOf(config.name());
+        SagaDefinition definition = repeatedKey == null
+                ? config.definitionOf(invocation)
+                : config.definitionOfRepeated(invocation, repeatedKey);
+        if (stored != null && definition.idempotencyKey() == null) {
+            throw new IllegalArgumentException("The saga \"" + config.name() + "\" has autoResume, but this call has a"
+                    + " null or blank idempotency key, so each retry would be finished too. Require the key.");
+        }
         return new KeyedCall(
                 definition,
                 invocation.getMethod().getReturnType() != void.class,

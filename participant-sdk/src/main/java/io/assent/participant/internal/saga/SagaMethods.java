@@ -74,12 +74,7 @@ public final class SagaMethods {
         return isDeclared(SAGAS, List.of(type))
                 && annotatedMethods(ClassUtils.getUserClass(type)).stream()
                         .map(method -> AnnotatedElementUtils.findMergedAnnotation(method, Saga.class))
-                        .anyMatch(saga -> saga != null && hasKey(saga));
-    }
-
-    /** Returns whether calls of the method can have an idempotency key. */
-    static boolean hasKey(Saga saga) {
-        return !saga.idempotencyKey().isEmpty() || saga.autoResume();
+                        .anyMatch(saga -> saga != null && !saga.idempotencyKey().isEmpty());
     }
 
     private static boolean isDeclared(Pointcut annotated, List<Class<?>> types) {

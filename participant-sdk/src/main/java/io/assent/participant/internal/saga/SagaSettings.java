@@ -55,10 +55,9 @@ record SagaSettings(
         LraClient.checkSettings(name, timeout);
         Method specific = AopUtils.getMostSpecificMethod(method, type);
         boolean returnsFuture = AnnotationPointcuts.isAsyncWithFuture(type, specific);
-        boolean hasKey = SagaMethods.hasKey(annotation);
-        if (!hasKey && (annotation.storeResult() || annotation.finalFor().length > 0)) {
-            throw new IllegalArgumentException(
-                    "storeResult and finalFor apply to a repeated call. Add idempotencyKey or autoResume.");
+        boolean hasKey = !annotation.idempotencyKey().isEmpty();
+        if (!hasKey && (annotation.storeResult() || annotation.finalFor().length > 0 || annotation.autoResume())) {
+            throw new IllegalArgumentException("storeResult, finalFor and autoResume need an idempotencyKey. Add one.");
         }
         if (hasKey && annotation.propagation() == SagaPropagation.MANDATORY) {
             throw new IllegalArgumentException("A nested saga cannot have an idempotency key, because its parent"
@@ -126,5 +125,15 @@ record SagaSettings(
                 .withIdempotencyKey(
                         idempotencyKey == null ? null : idempotencyKey.key(invocation),
                         request.isEmpty() ? null : request);
+    }
+
+    /** Describes a call that the service repeats. An expression may need the original request, which is gone. */
+    SagaDefinition definitionOfRepeated(MethodInvocation invocation, String keyHash) {
+        SagaDefinition definition = SagaDefinition.of(name, timeout).withIdempotencyKey(keyHash);
+        try {
+            return definition.withKey(key == null ? null : key.text(invocation));
+        } catch (RuntimeException e) {
+            return definition; // The business key is only a label.
+        }
     }
 }

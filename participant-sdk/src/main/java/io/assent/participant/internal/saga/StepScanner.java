@@ -162,7 +162,7 @@ final class StepScanner {
     }
 
     private void addSaga(BeanMethod source, Saga saga) {
-        hasIdempotencyKeys |= SagaMethods.hasKey(saga);
+        hasIdempotencyKeys |= !saga.idempotencyKey().isEmpty();
         try {
             // Creating the settings validates them.
             SagaSettings settings = SagaSettings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);

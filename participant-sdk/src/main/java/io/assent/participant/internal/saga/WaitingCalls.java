@@ -126,9 +126,13 @@ record WaitingCalls(SagaKeyTable table) {
         table.writeBriefly(finishing(), key, saga.url());
     }
 
-    /** Acts like {@link #finish} for a call without a stored outcome, which nothing else would keep from running. */
-    void finishDurably(String key, SagaContext saga) {
-        table.write(finishing(), key, saga.url());
+    /**
+     * Acts like {@link #finish} for a call without a stored outcome, which nothing else would keep from running.
+     *
+     * @return false if another attempt has already taken the call over
+     */
+    boolean finishDurably(String key, SagaContext saga) {
+        return table.write(finishing(), key, saga.url()) == 1;
     }
 
     private String finishing() {

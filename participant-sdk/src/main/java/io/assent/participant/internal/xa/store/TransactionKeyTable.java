@@ -6,9 +6,11 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.jdbc.dialect.PipelinedInsert;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.participant.internal.state.KeyTable;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -19,6 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessResourceFailureException;
 
@@ -33,6 +37,7 @@ public final class TransactionKeyTable implements KeyTable {
     private static final String IN_BRANCH = "C";
     private static final String OUTSIDE = "P";
     private static final String SAME_TRANSACTION = " WHERE key_hash = ? AND transaction_id = ?";
+    private static final String READ_ONLY_TRANSACTION = "25006";
     private static final int DELETE_BATCH_SIZE = 500;
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -43,6 +48,11 @@ public final class TransactionKeyTable implements KeyTable {
     private final Dialect dialect;
     private final LocalTransactions transactions;
     private final String table;
+
+    /** The incarnations in which a call has found an expired row since the last cleanup. */
+    private final Set<String> pastRetention = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean forgetsOtherClusters;
     private volatile boolean setUp;
 
     public TransactionKeyTable(
@@ -70,6 +80,9 @@ public final class TransactionKeyTable implements KeyTable {
                     database.spares(),
                     dialect,
                     Schema.KEY_TABLES.withPrefix(database.traits().tablePrefix()));
+            if (forgetsOtherClusters) {
+                deleteUnknownIncarnations();
+            }
         } catch (SQLException e) {
             throw failure(e);
         }
@@ -109,9 +122,8 @@ public final class TransactionKeyTable implements KeyTable {
     @Override
     public boolean insert(Row row, @Nullable Connection branch) {
         try {
-            return branch == null
-                    ? transactions.run(connection -> insert(connection, row, OUTSIDE))
-                    : insert(branch, row, IN_BRANCH);
+            return (branch != null && insertInBranch(branch, row))
+                    || transactions.run(connection -> insert(connection, "", row, OUTSIDE));
         } catch (SQLException e) {
             if (dialect.isDuplicateKey(e) || dialect.isLockTimeout(e)) {
                 return false;
@@ -120,11 +132,27 @@ public final class TransactionKeyTable implements KeyTable {
         }
     }
 
-    private boolean insert(Connection connection, Row row, String state) throws SQLException {
+    /** Returns false if the application has made the branch read-only, which only PostgreSQL allows. */
+    private boolean insertInBranch(Connection branch, Row row) throws SQLException {
+        if (!(dialect instanceof PipelinedInsert)) {
+            return insert(branch, "", row, IN_BRANCH);
+        }
+        try {
+            return insert(branch, "SAVEPOINT assent_key; ", row, IN_BRANCH);
+        } catch (SQLException e) {
+            if (!READ_ONLY_TRANSACTION.equals(e.getSQLState())) {
+                throw e;
+            }
+            Sql.execute(branch, "ROLLBACK TO SAVEPOINT assent_key");
+            return false;
+        }
+    }
+
+    private boolean insert(Connection connection, String before, Row row, String state) throws SQLException {
         dialect.insert(
                 connection,
                 BranchTable.LOCK_TIMEOUT,
-                "INSERT INTO " + table + " (key_hash, operation_hash, transaction_id, key_state, result_json)"
+                before + "INSERT INTO " + table + " (key_hash, operation_hash, transaction_id, key_state, result_json)"
                         + " VALUES (?, ?, ?, ?, NULLIF(?, ''))",
                 row.key(),
                 row.operation(),
@@ -146,30 +174,77 @@ public final class TransactionKeyTable implements KeyTable {
     @Override
     public boolean hasExpired(TransactionId transaction) {
         String id = transaction.toString();
-        return horizonsOf(List.of(id)).stream()
+        boolean hasExpired = lookUp(List.of(id)).horizons().stream()
                 .anyMatch(horizon -> id.startsWith(incarnationOf(horizon)) && id.compareTo(horizon) <= 0);
+        if (hasExpired) {
+            pastRetention.add(incarnationOf(id));
+        }
+        return hasExpired;
     }
 
     /**
      * Deletes the rows of the transactions whose retention has ended (rule K4). It asks the coordinators for their
      * horizons, because a service that has no branches, or is idle, receives none.
+     *
+     * <p>No horizon passes the transactions from before a restore of the coordinators. They are older than any of their
+     * group's current incarnation, and so expire with the first of those.
      */
     public void deleteExpired() throws SQLException {
         List<String> oldest = oldestOfEachIncarnation();
-        for (String horizon : oldest.isEmpty() ? List.<String>of() : horizonsOf(oldest)) {
-            List<Entry> expired;
-            do {
-                expired = transactions.read(connection -> Sql.rows(
-                        connection,
-                        DELETE_BATCH_SIZE,
-                        row -> new Entry(row.getString(1), row.getString(2)),
-                        "SELECT key_hash, transaction_id FROM " + table
-                                + " WHERE transaction_id > ? AND transaction_id <= ?",
-                        incarnationOf(horizon),
-                        horizon));
-                deleteAll(expired);
-            } while (expired.size() == DELETE_BATCH_SIZE);
+        for (String horizon :
+                oldest.isEmpty() ? List.<String>of() : lookUp(oldest).horizons()) {
+            String current = incarnationOf(horizon);
+            boolean hasDeleted = deleteUpTo(horizon);
+            if (pastRetention.remove(current) || hasDeleted) {
+                for (String id : oldest) {
+                    if (groupOf(id) == groupOf(horizon) && !id.startsWith(current)) {
+                        deleteIncarnationOf(id);
+                    }
+                }
+            }
         }
+    }
+
+    /**
+     * Makes {@link #setUp} delete the keys of other clusters. Each run of a test has a new coordinator, but may have the
+     * database and the keys of an earlier run.
+     */
+    public void forgetOtherClusters() {
+        forgetsOtherClusters = true;
+    }
+
+    private void deleteUnknownIncarnations() throws SQLException {
+        List<String> oldest = oldestOfEachIncarnation();
+        for (LookupAnswer.Item item :
+                oldest.isEmpty() ? List.<LookupAnswer.Item>of() : lookUp(oldest).outcomes()) {
+            if (item.outcome().equals("EXPIRED")) {
+                deleteIncarnationOf(item.transaction());
+            }
+        }
+    }
+
+    private void deleteIncarnationOf(String id) throws SQLException {
+        deleteUpTo(incarnationOf(id) + "~");
+    }
+
+    /** Deletes the rows of the bound's incarnation up to that bound, and returns whether there were any. */
+    private boolean deleteUpTo(String bound) throws SQLException {
+        String query =
+                "SELECT key_hash, transaction_id FROM " + table + " WHERE transaction_id > ? AND transaction_id <= ?";
+        boolean hasDeleted = false;
+        List<Entry> expired;
+        do {
+            expired = transactions.read(connection -> Sql.rows(
+                    connection,
+                    DELETE_BATCH_SIZE,
+                    row -> new Entry(row.getString(1), row.getString(2)),
+                    query,
+                    incarnationOf(bound),
+                    bound));
+            deleteAll(expired);
+            hasDeleted |= !expired.isEmpty();
+        } while (expired.size() == DELETE_BATCH_SIZE);
+        return hasDeleted;
     }
 
     /** Returns one transaction of each incarnation of a group, with one index lookup for each. */
@@ -189,11 +264,16 @@ public final class TransactionKeyTable implements KeyTable {
                 .orElse(null);
     }
 
-    private List<String> horizonsOf(List<String> ids) {
+    private LookupAnswer lookUp(List<String> ids) {
         List<LookupRequest.Item> items =
                 ids.stream().map(id -> new LookupRequest.Item(id, participant)).toList();
-        return Objects.requireNonNullElse(
-                coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT)).horizons(), List.of());
+        return coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
+    }
+
+    /** Also accepts a horizon, which cannot be parsed as an ID. */
+    private static int groupOf(String id) {
+        String zeros = "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
+        return TransactionId.parse(incarnationOf(id) + zeros).group();
     }
 
     private static String incarnationOf(String id) {
