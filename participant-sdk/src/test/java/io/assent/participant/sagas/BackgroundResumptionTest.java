@@ -53,7 +53,7 @@ class BackgroundResumptionTest extends HotelFixture {
         public CompletableFuture<String> book(Stay stay) throws Exception {
             String booking = steps.room(stay);
             if (FAILURES.getAndDecrement() > 0) {
-                UUID _ = UUID.fromString("card 4711");
+                UUID _ = UUID.fromString("card 4711 of " + stay.guest());
             }
             return CompletableFuture.completedFuture(booking);
         }
