@@ -7,7 +7,7 @@ import sys
 from support import PROJECT
 
 SCRIPT = """
-import asyncio
+from assent._runtime import run_blocking
 import os, pytest
 from django.db import connections
 from psycopg_pool import ConnectionPool
@@ -34,13 +34,13 @@ with ConnectionPool(ALPHA, min_size=1, open=False) as pool:
     if not os.fork():
         for database in replaced:
             if isinstance(database, Django):
-                assert asyncio.run(database.look_up("select pg_backend_pid()", None)) != parent[database]
+                assert run_blocking(database.look_up("select pg_backend_pid()", None)) != parent[database]
             assert backend(database) != parent[database], database
         for database in rejected:
             with pytest.raises(UsageError, match="in each worker"):
                 backend(database)
             with pytest.raises(UsageError, match="in each worker"):
-                asyncio.run(database.look_up("select 1", None))
+                run_blocking(database.look_up("select 1", None))
         os._exit(0)
     assert os.wait()[1] == 0
     assert parent == {database: backend(database) for database in parent}

@@ -2,7 +2,8 @@ import type { Isolation } from "../api/database.js";
 import { AssentError, BranchRejectedError, messageOf, summaryOf, UsageError, warn } from "../api/errors.js";
 import type { Query } from "./connection.js";
 import { describeIncompleteRollback, findIrreversibleWrite } from "./engines.js";
-import { type KeyRow, storeResult } from "./key-table.js";
+import { storeResult } from "./key-table.js";
+import type { KeyRow } from "../scope/key-row.js";
 
 /** The statements of one branch. Both IDs have been validated, so they are safe in SQL text. */
 export interface Dialect {

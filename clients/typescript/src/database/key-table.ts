@@ -1,4 +1,5 @@
 import { AssentError, UsageError } from "../api/errors.js";
+import type { KeyRow } from "../scope/key-row.js";
 import { Deadline } from "../support/deadline.js";
 import type { Database } from "../api/database.js";
 import { Connection } from "./connection.js";
@@ -7,16 +8,6 @@ const LOOKUP_TIMEOUT = 10_000;
 const NO_TABLE =
     "An idempotency key needs the table assent_key. Upgrade the resolver, which creates it. " +
     "If the resolver has logged that it cannot, run the script that it names.";
-
-/** A row of `assent_key`. It is inserted inside the initiator's branch, so it exists only if that has committed. */
-export interface KeyRow {
-    /** The hash of the service's name and the idempotency key. */
-    key: string;
-    /** The hash of the transaction's name and the fingerprint. */
-    operation: string;
-    transaction: string;
-    result: string | undefined;
-}
 
 /** Returns an SQL expression for any text, which needs no escaping. */
 export function literal(text: string, postgres: boolean): string {

@@ -3,7 +3,7 @@ import { UsageError } from "../api/errors.js";
 import { type AssentOptions, baseUrl, PARTICIPANT_ID, rejectUnknown } from "../api/options.js";
 import type { Connection } from "./connection.js";
 import type { Dialect } from "./dialects.js";
-import type { KeyRow } from "./key-table.js";
+import type { KeyRow } from "../scope/key-row.js";
 
 export const BRANCHES_PATH = "/assent/v1/branches";
 export const HOLDER_PATH = "/assent/v1/held-branches";

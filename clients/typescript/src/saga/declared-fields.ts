@@ -1,7 +1,7 @@
 // A schema parses a record again before its compensation, so the record must be an input of that schema.
 import { isDeepStrictEqual } from "node:util";
 import { AssentError } from "../api/errors.js";
-import { compare, isPlain, restore, tryToStore } from "./stored-values.js";
+import { compare, isPlain, restore, tryToStore } from "../support/stored-values.js";
 
 /** Returns the output of a schema, or throws. */
 export type Parse = (value: unknown) => Promise<unknown>;

@@ -1,4 +1,4 @@
-import { childPath, isPlain } from "./stored-values.js";
+import { childPath, isPlain } from "../support/stored-values.js";
 
 /**
  * The facts that a record keeps beside its values. The format is persistent. Release 0.0.6 stored none, and release

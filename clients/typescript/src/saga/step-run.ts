@@ -5,7 +5,7 @@ import { isSame } from "./declared-fields.js";
 import { PARTIAL, type StepRow, type StoredRow, UNFINISHED } from "./step-table.js";
 import type { StepTransaction } from "./step-transaction.js";
 import type { Step, StepValue } from "./step.js";
-import { restore } from "./stored-values.js";
+import { restore } from "../support/stored-values.js";
 
 /** One call of a step. */
 export interface StepCall<Db> {

@@ -5,7 +5,7 @@ import { Connection, type Query } from "../database/connection.js";
 import { literal } from "../database/key-table.js";
 import type { Deadline } from "../support/deadline.js";
 import type { RecordFacts } from "./record-guard.js";
-import { toAscii } from "./stored-values.js";
+import { toAscii } from "../support/stored-values.js";
 
 export interface StepRow {
     id: string;

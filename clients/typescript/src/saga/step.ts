@@ -5,7 +5,16 @@ import { requireDeclared, storedInput, storedOutput } from "./declared-fields.js
 import { guardLost, type RecordFacts } from "./record-guard.js";
 import type { StoredRow } from "./step-table.js";
 import type { StepTransaction } from "./step-transaction.js";
-import { addFields, compare, canonical, hasFields, restore, store, tryToStore, watchFields } from "./stored-values.js";
+import {
+    addFields,
+    compare,
+    canonical,
+    hasFields,
+    restore,
+    store,
+    tryToStore,
+    watchFields,
+} from "../support/stored-values.js";
 
 export type Definition<Db> = StepDefinition<Db, unknown, unknown>;
 

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { summaryOf, TransactionAbortedError, UsageError, warn } from "../api/errors.js";
-import type { KeyRow } from "../database/key-table.js";
+import type { KeyRow } from "./key-row.js";
 import { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
 import { labelled } from "./abort-cause.js";

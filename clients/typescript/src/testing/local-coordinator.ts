@@ -10,7 +10,7 @@ import type { CoordinatorClient, Reply } from "../coordinator/coordinators.js";
 import type { Connection } from "../database/connection.js";
 import { type Dialect, secondCall } from "../database/dialects.js";
 import { findIrreversibleWrite } from "../database/engines.js";
-import type { KeyRow } from "../database/key-table.js";
+import type { KeyRow } from "../scope/key-row.js";
 import type { Participant } from "../database/participant-config.js";
 import type { Hook } from "../scope/scope.js";
 import { type CommitWatcher, runHooks } from "../service/after-commit.js";

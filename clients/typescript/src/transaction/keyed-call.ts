@@ -2,8 +2,9 @@ import { HeuristicOutcomeError, messageOf, TransactionAlreadyCommittedError, Usa
 import type { TransactionOptions } from "../api/options.js";
 import { hash, qualifiedKey, rejectHeuristics } from "../coordinator/begin.js";
 import { refusal, type Reply } from "../coordinator/coordinators.js";
-import { findKey, type KeyRow } from "../database/key-table.js";
-import { restore, store } from "../saga/stored-values.js";
+import { findKey } from "../database/key-table.js";
+import type { KeyRow } from "../scope/key-row.js";
+import { restore, store } from "../support/stored-values.js";
 import type { Service } from "../service/service.js";
 import { Deadline } from "../support/deadline.js";
 import { ACKNOWLEDGEMENT_TIMEOUT, awaitAcknowledgements, requireOwnBranch } from "./visibility.js";
