@@ -113,7 +113,7 @@ public final class DistributedTransactions {
      * @throws io.assent.participant.TransactionInProgressException if one is still undecided after the timeout
      * @see #run(TransactionSettings, Work)
      */
-    public <T extends @Nullable Object> T run(TransactionSettings settings, @Nullable IdempotencyKey key, Work<T> work)
+    <T extends @Nullable Object> T run(TransactionSettings settings, @Nullable IdempotencyKey key, Work<T> work)
             throws Throwable {
         if (settings.propagation() == Propagation.MANDATORY && TransactionContext.current() == null) {
             throw new IllegalTransactionStateException(
@@ -130,8 +130,7 @@ public final class DistributedTransactions {
     }
 
     /** Runs work that has no result, and returns normally if a transaction with the same key has committed. */
-    public void runWithoutResult(TransactionSettings settings, @Nullable IdempotencyKey key, Work<?> work)
-            throws Throwable {
+    void runWithoutResult(TransactionSettings settings, @Nullable IdempotencyKey key, Work<?> work) throws Throwable {
         AtomicBoolean started = new AtomicBoolean();
         try {
             this.<@Nullable Object>run(settings, key, context -> {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *     rejected with the problem {@code idempotency-conflict}
  * @param result stores the result of the work for a repeated call, or null if the application has not asked for that
  */
-public record IdempotencyKey(
+record IdempotencyKey(
         String value,
         @Nullable String fingerprint,
         @Nullable ResultCodec result) {
@@ -21,7 +21,7 @@ public record IdempotencyKey(
      *
      * @throws IllegalArgumentException if the value is blank
      */
-    public IdempotencyKey {
+    IdempotencyKey {
         if (value.isBlank()) {
             throw new IllegalArgumentException("An idempotency key must not be blank. Use an ID of the operation.");
         }

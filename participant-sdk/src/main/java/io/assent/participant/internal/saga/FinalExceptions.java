@@ -1,6 +1,5 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.internal.saga.SagaOutcome.Rejected;
 import io.assent.participant.saga.SagaRejectedException;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
@@ -21,13 +20,13 @@ record FinalExceptions(List<Class<? extends Throwable>> types) {
     }
 
     /** Returns the exception for a repeated call. It has the original type only if that would lose no field. */
-    Throwable recreate(Rejected stored) {
+    Throwable recreate(RejectedOutcome stored) {
         return copyOf(stored)
                 .filter(copy -> Objects.equals(copy.getMessage(), stored.message()))
                 .orElseGet(() -> new SagaRejectedException(stored.type(), stored.message()));
     }
 
-    private Optional<Throwable> copyOf(Rejected stored) {
+    private Optional<Throwable> copyOf(RejectedOutcome stored) {
         try {
             Class<?> type = ClassUtils.forName(stored.type(), ClassUtils.getDefaultClassLoader());
             if (!include(type) || hasOwnFields(type)) {

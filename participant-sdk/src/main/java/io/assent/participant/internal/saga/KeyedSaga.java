@@ -128,7 +128,7 @@ final class KeyedSaga implements SagaLifecycle {
         }
         return switch (endedByAnother) {
             case AlreadyClosed(Row row) -> resultOfAnother(row);
-            case AlreadyRejected(Row row, SagaOutcome.Rejected rejection) -> {
+            case AlreadyRejected(Row row, RejectedOutcome rejection) -> {
                 finishQuietly(row.isWaiting(), row.saga());
                 throw (E) call.finalExceptions().recreate(rejection);
             }
@@ -164,7 +164,7 @@ final class KeyedSaga implements SagaLifecycle {
         SagaContext saga = Objects.requireNonNull(execution).saga();
         try {
             hasRejected = client.requests().statusOfKey(saga).equals(Optional.of(SagaStatus.ACTIVE))
-                    && keys.table().storeOutcome(key, saga, SagaOutcome.Rejected.of(failure));
+                    && keys.table().storeOutcome(key, saga, RejectedOutcome.of(failure));
         } catch (RuntimeException e) {
             LOG.warn("Failed to store a final exception, so a repeated call may run again: saga={}", saga, e);
         }
@@ -230,7 +230,7 @@ final class KeyedSaga implements SagaLifecycle {
         if (!call.expectsResult()) {
             return null;
         }
-        if (codec != null && row.outcome() instanceof SagaOutcome.Returned(var _, String text) && text != null) {
+        if (codec != null && row.outcome() instanceof ReturnedOutcome(var _, String text) && text != null) {
             return codec.read(text);
         }
         throw new SagaAlreadyClosedException("The saga " + row.saga() + " has already closed with this idempotency"
@@ -341,22 +341,22 @@ final class KeyedSaga implements SagaLifecycle {
                 : SagaKeys.hash(String.join(" ", new TreeSet<>(work.receipts().all())));
         Row row;
         try {
-            boolean isFirst = keys.table().storeOutcome(key, saga, new SagaOutcome.Returned(steps, resultText));
+            boolean isFirst = keys.table().storeOutcome(key, saga, new ReturnedOutcome(steps, resultText));
             row = isFirst ? null : findRow(saga).orElse(null);
         } catch (RuntimeException e) {
             LraClient.cancelQuietly(() -> cancel(saga, "exception", FailureText.of(e)), saga, e);
             throw e;
         }
         return switch (row == null ? null : row.outcome()) {
-            case SagaOutcome.Returned first
+            case ReturnedOutcome first
             when first.result() != null && !first.steps().equals(steps) ->
                 throw client.cancelBecause(
                         saga,
                         Doubt.certainOf(
                                 "an earlier execution has stored its result after other steps",
                                 "Repeat the call, which then runs in a new saga."));
-            case SagaOutcome.Returned first -> first.result() == null ? Optional.empty() : Optional.ofNullable(row);
-            case SagaOutcome.Rejected rejection -> {
+            case ReturnedOutcome first -> first.result() == null ? Optional.empty() : Optional.ofNullable(row);
+            case RejectedOutcome rejection -> {
                 client.cancel(saga, "exception", "An execution has failed with a final exception");
                 endedByAnother = new AlreadyRejected(Objects.requireNonNull(row), rejection);
                 throw new SkipWork();

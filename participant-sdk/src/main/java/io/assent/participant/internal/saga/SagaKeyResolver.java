@@ -71,7 +71,7 @@ final class SagaKeyResolver {
     record AlreadyClosed(Row row) implements Resolution {}
 
     /** Another call has failed with a final exception, and its saga is cancelled. */
-    record AlreadyRejected(Row row, SagaOutcome.Rejected rejection) implements Resolution {}
+    record AlreadyRejected(Row row, RejectedOutcome rejection) implements Resolution {}
 
     /** The service was about to repeat a call that has meanwhile ended, or that an operator has cancelled. */
     record Withdrawn() implements Resolution {}
@@ -124,7 +124,7 @@ final class SagaKeyResolver {
                             + " with a prefix. If you rename a method, keep the saga's name.",
                     null);
         }
-        Optional<Resolution> rejected = row.outcome() instanceof SagaOutcome.Rejected rejection
+        Optional<Resolution> rejected = row.outcome() instanceof RejectedOutcome rejection
                 ? Optional.of(new AlreadyRejected(row, rejection))
                 : Optional.empty();
         return switch (status) {

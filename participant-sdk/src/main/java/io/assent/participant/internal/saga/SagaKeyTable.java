@@ -83,7 +83,7 @@ public final class SagaKeyTable {
 
         /** Returns whether the work is known to have returned, or has run in a release that does not store that. */
         boolean mayHaveReturned() {
-            return outcome() instanceof SagaOutcome.Returned || executions() <= resumptions;
+            return outcome() instanceof ReturnedOutcome || executions() <= resumptions;
         }
 
         private int executions() {

@@ -223,7 +223,7 @@ class UnfinishedWorkTest {
                     throw new NoClassDefFoundError();
                 });
 
-        assertThatThrownBy(() -> bank.bean(DistributedTransactions.class).run(settings, null, context -> {
+        assertThatThrownBy(() -> bank.bean(DistributedTransactions.class).run(settings, context -> {
                     insert();
                     throw new IllegalStateException("withdrawn");
                 }))
