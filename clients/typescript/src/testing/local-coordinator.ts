@@ -102,7 +102,6 @@ export class LocalCoordinator {
         return reply(409, { reason }, outcome === "ABORTED" ? "transaction-aborted" : "already-committed");
     }
 
-    /** Creates the statements of a branch. MySQL uses XA with a one-phase commit, which has the rules of a branch. */
     /** Returns replacements for a participant's statements, with a table of idempotency keys of its own. */
     database(): Required<Pick<Participant<unknown>, "dialect" | "findKey">> {
         const rows = new Map<string, KeyRow>();
@@ -122,6 +121,7 @@ export class LocalCoordinator {
         };
     }
 
+    /** Creates the statements of a branch. MySQL uses XA with a one-phase commit, which has the rules of a branch. */
     private readonly dialect = (
         connection: Connection<unknown>,
         id: string,

@@ -93,7 +93,7 @@ public @interface Saga {
     boolean storeResult() default false;
 
     /**
-     * The exception types that reject the call for good. Such an exception cancels the saga like any other, but a
+     * The exception types that make a rejection final. Such an exception cancels the saga like any other, but a
      * repeated call with the same {@link #idempotencyKey} then runs nothing. It throws a new exception of the same type
      * and message, or {@link SagaRejectedException} if the type has further fields or no suitable constructor.
      *

@@ -41,7 +41,7 @@ class Agency {
     }
 
     /**
-     * Books the trip once, or rejects it for good. After a crash or any other failure, the agency continues by itself.
+     * Books the trip once, or finally rejects it. After a crash or any other failure, the agency continues by itself.
      * A client that repeats its request with the same key receives the same itinerary or rejection.
      */
     @PostMapping(path = "/trips", headers = KEY)

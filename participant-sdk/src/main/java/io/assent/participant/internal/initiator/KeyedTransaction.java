@@ -190,10 +190,12 @@ final class KeyedTransaction {
             return null;
         }
         requireSameOperation(row);
-        if (!found.provesCommit() && ended == null) {
-            requireOwnCommit(id);
-        } else if (!found.provesCommit() && ended != null) {
-            findOwnBranches(id, ended);
+        if (!found.provesCommit()) {
+            if (ended == null) {
+                requireOwnCommit(id);
+            } else {
+                findOwnBranches(id, ended);
+            }
         }
         return new Committed(id, row.result());
     }

@@ -157,8 +157,8 @@ final class KeyedSaga implements SagaLifecycle {
     }
 
     /**
-     * Stores a final exception, unless the saga has ended. A step that comes too late
-     * for its saga fails with status 409, which the application can mistake for a rejection.
+     * Stores a final exception, unless the saga has ended. A step that comes too late for its saga fails with status
+     * 409, which the application can mistake for a rejection.
      */
     private void reject(Throwable failure) {
         SagaContext saga = Objects.requireNonNull(execution).saga();
@@ -196,8 +196,8 @@ final class KeyedSaga implements SagaLifecycle {
                 ? failure
                 : new SagaInProgressException(
                         "An attempt of the saga \"" + call.definition().name() + "\" (" + saga + ") has failed, and the"
-                                + " service will repeat it by itself. Report the call as accepted. If the cause rejects"
-                                + " it for good, list that exception in finalFor.",
+                                + " service will repeat it by itself. Report the call as accepted. If the cause is a"
+                                + " permanent rejection, list that exception in finalFor.",
                         failure);
     }
 

@@ -164,10 +164,13 @@ public final class SagaResumer extends PhasedLifecycle {
      * @return the number of attempts
      */
     public int resumeAllNow() {
-        WaitingCalls table = keysIfUsed.get().map(SagaKeys::waitingCalls).orElse(null);
+        return keysIfUsed.get().map(keys -> resumeAll(keys.waitingCalls())).orElse(0);
+    }
+
+    private int resumeAll(WaitingCalls table) {
         int count = 0;
-        for (Call call : table == null ? List.<Call>of() : table.next(SCAN_LIMIT)) {
-            Runnable attempt = call.isRunning() ? null : claim(Objects.requireNonNull(table), call);
+        for (Call call : table.next(SCAN_LIMIT)) {
+            Runnable attempt = call.isRunning() ? null : claim(table, call);
             if (attempt != null) {
                 attempt.run();
                 count++;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The calls in the {@link SagaKeyTable} that the service is to finish by itself (rule S23). A call is <i>waiting</i>
- * from the moment when its first saga is stored until it has ended for good. Its row then has its arguments, and the
+ * from the moment when its first saga is stored until it has ended. Its row then has its arguments, and the
  * time at which the next attempt is due. While an execution runs, that time is never before the end of its lease.
  *
  * <p>An attempt is counted before it runs, so that a call that crashes its instance uses up its attempts too. It first

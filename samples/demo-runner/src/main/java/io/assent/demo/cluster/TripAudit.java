@@ -59,7 +59,7 @@ public record TripAudit(int services, Map<String, List<Booking>> trips) {
 
     /**
      * Returns a line for each trip that has begun or was accepted, but has not ended as it should, and for each whose
-     * state contradicts what its client was told.
+     * state contradicts the response to its client.
      *
      * @param fits whether a trip must be booked, rather than rejected
      */

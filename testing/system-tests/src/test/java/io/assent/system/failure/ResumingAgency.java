@@ -97,7 +97,7 @@ public class ResumingAgency {
         }
     }
 
-    /** Rejects a trip for good. */
+    /** The final rejection of a trip. */
     @ResponseStatus(HttpStatus.GONE)
     public static class SoldOutException extends RuntimeException {}
 
