@@ -16,6 +16,10 @@ final class BatchItems {
         return new Item(null, null, request, null, null);
     }
 
+    static Item begin(BeginRequest request, String key) {
+        return new Item(null, key, request, null, null);
+    }
+
     static Item commit(TransactionId transaction, CommitRequest request) {
         return new Item(transaction.toString(), null, null, request, null);
     }

@@ -6,6 +6,7 @@ import io.assent.participant.internal.http.WireJson;
 import io.assent.participant.internal.http.coordinator.BatchCollector.PendingRequest;
 import io.assent.protocol.api.BatchAnswer;
 import java.io.EOFException;
+import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
 
 /**
  * Reads the response to a batch, which is a stream of JSON lines, and passes each line to its request. A request has
@@ -25,9 +27,16 @@ record BatchReader(List<PendingRequest> requests) implements Flow.Subscriber<Str
         if (status == HttpStatus.OK.value()) {
             return BodySubscribers.fromLineSubscriber(this, reader -> reader, UTF_8, "\n");
         }
-        // Nothing in the batch was executed. An empty response means that the request is resent individually, so that
-        // it gets its own error.
-        requests.forEach(pending -> pending.response().complete(Optional.empty()));
+        // A gateway can fail after the batch was executed. The caller of a keyed begin must then look for an orphan.
+        boolean mayBeExecuted =
+                HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.SERVICE_UNAVAILABLE.value();
+        for (PendingRequest pending : requests) {
+            if (mayBeExecuted && pending.item().key() != null) {
+                pending.response().completeExceptionally(new IOException("the batch failed with status " + status));
+            } else {
+                pending.response().complete(Optional.empty()); // It is resent individually, and gets its own error.
+            }
+        }
         return BodySubscribers.replacing(this);
     }
 

@@ -1,9 +1,11 @@
 package io.assent.participant.internal.http.coordinator;
 
+import io.assent.participant.CoordinatorClient.KeyedBegin;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
+import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.TransactionView;
 import java.net.URI;
@@ -12,8 +14,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
 
 /**
  * Batches this service's begin, enlist, commit and abort requests under load, because an HTTP request costs a
@@ -51,12 +55,45 @@ final class BatchSender {
      */
     Response<TransactionView> send(
             URI coordinator, BatchRequest.Item item, LocalParticipants.@Nullable InlineCommit inline) {
-        return send(coordinator, item, inline, http, BatchAnswer::transaction, TransactionView.class);
+        return send(
+                coordinator,
+                item,
+                inline,
+                http,
+                BatchAnswer::transaction,
+                () -> post(http, coordinator, item, TransactionView.class));
+    }
+
+    /** Sends a begin request with an idempotency key once. */
+    Response<KeyedBegin> begin(URI coordinator, BeginRequest request, String key) {
+        return send(
+                coordinator,
+                BatchItems.begin(request, key),
+                null,
+                http,
+                BatchSender::keyedBeginIn,
+                () -> http.begin(coordinator, request, key));
+    }
+
+    private static @Nullable KeyedBegin keyedBeginIn(BatchAnswer response) {
+        TransactionView begun = response.transaction();
+        return begun == null ? null : new KeyedBegin(begun, response.status() == HttpStatus.CREATED.value());
     }
 
     /** Sends an enlistment once, with a timeout of its own. */
     Response<BranchView> enlist(URI coordinator, BatchRequest.Item item, Duration timeout) {
-        return send(coordinator, item, null, http.withTimeout(timeout), BatchAnswer::branch, BranchView.class);
+        CoordinatorHttp limited = http.withTimeout(timeout);
+        return send(
+                coordinator,
+                item,
+                null,
+                limited,
+                BatchAnswer::branch,
+                () -> post(limited, coordinator, item, BranchView.class));
+    }
+
+    private static <T> Response<T> post(CoordinatorHttp http, URI coordinator, BatchRequest.Item item, Class<T> type) {
+        return http.send(HttpMethod.POST, coordinator, item.path(), item.body(), type);
     }
 
     private <T> Response<T> send(
@@ -65,7 +102,7 @@ final class BatchSender {
             LocalParticipants.@Nullable InlineCommit inline,
             CoordinatorHttp singleHttp,
             Function<BatchAnswer, @Nullable T> body,
-            Class<T> type) {
+            Supplier<Response<T>> individually) {
         BatchChannel channel = channels.computeIfAbsent(coordinator, node -> new BatchChannel(http, node, nanos));
         String url = coordinator + item.path();
         try {
@@ -74,7 +111,7 @@ final class BatchSender {
             return http.waitingFor(
                             coordinator, () -> channel.send(item, inline, concurrent, singleHttp.requestTimeout()))
                     .map(response -> read(response, body.apply(response), url))
-                    .orElseGet(() -> singleHttp.send(HttpMethod.POST, coordinator, item.path(), item.body(), type));
+                    .orElseGet(individually);
         } finally {
             channel.collector().leave();
         }

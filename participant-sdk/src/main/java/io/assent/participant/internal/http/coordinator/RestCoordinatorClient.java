@@ -187,7 +187,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         KeyedBegin begun = router.callOrThrowUnavailable(
                 "begin a transaction", CoordinatorDirectory.KEYED, Limits.whileReachable(until), node -> {
                     try {
-                        return http.begin(node, request, key);
+                        return batches.begin(node, request, key);
                     } catch (NoResponseException e) {
                         boolean mayHaveBeenExecuted = !e.isUnreachable() && !e.isOverloaded();
                         if (mayHaveBeenExecuted) {

@@ -215,6 +215,30 @@ class BatchSenderTest {
     }
 
     @Test
+    void concurrentKeyedBeginsAreBatchedAndTellANewTransactionFromAKnownOne() {
+        responder = (items, out) -> {
+            for (int i = 0; i < items.size(); i++) {
+                writeLine(
+                        out,
+                        new BatchAnswer(i, 200, null, null, view(items.get(i).key()), null, null, null));
+            }
+        };
+
+        List<String> results = sendMany(key -> {
+                    var begun = client.begin(url(), new BeginRequest(null, null, key, null, null), key)
+                            .body();
+                    assertThat(begun.transaction().name()).isEqualTo(key);
+                    return begun.created() ? "created" : "known";
+                })
+                .stream()
+                .map(CompletableFuture::join)
+                .toList();
+
+        assertThat(results).filteredOn("known"::equals).isNotEmpty().hasSize(batchedRequests());
+        assertThat(results).filteredOn("created"::equals).hasSize(singleRequests.get());
+    }
+
+    @Test
     void concurrentEnlistmentsAreBatched() {
         responder = (items, out) -> {
             for (int i = 0; i < items.size(); i++) {
