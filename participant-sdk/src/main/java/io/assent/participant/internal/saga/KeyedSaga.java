@@ -70,6 +70,9 @@ final class KeyedSaga implements SagaLifecycle {
     /** Whether this call's own exception is the key's final outcome. */
     private boolean hasRejected;
 
+    /** Whether the work has thrown a final exception, even one that could not be stored. */
+    private boolean hasThrownFinal;
+
     /**
      * How another call has ended the operation, once that is known. {@link #begin} finds that out before the work runs,
      * and {@link #end} and {@link #storeOutcome} if it has happened while the work was running.
@@ -162,11 +165,12 @@ final class KeyedSaga implements SagaLifecycle {
      */
     private void reject(Throwable failure) {
         SagaContext saga = Objects.requireNonNull(execution).saga();
+        hasThrownFinal = true;
         try {
             hasRejected = client.requests().statusOfKey(saga).equals(Optional.of(SagaStatus.ACTIVE))
                     && keys.table().storeOutcome(key, saga, RejectedOutcome.of(failure));
         } catch (RuntimeException e) {
-            LOG.warn("Failed to store a final exception, so a repeated call may run again: saga={}", saga, e);
+            LOG.warn("Failed to store a final exception, so the call is reported as in progress: saga={}", saga, e);
         }
     }
 
@@ -182,7 +186,12 @@ final class KeyedSaga implements SagaLifecycle {
         }
         givesUpLease |= isWaiting(); // A call without a live lease is listed as waiting.
         if (call.arguments() == null) {
-            return failure;
+            return !hasThrownFinal || call.isRepeatedByService()
+                    ? failure
+                    : new SagaInProgressException(
+                            "The saga \"" + call.definition().name() + "\" (" + saga + ") has failed with an exception"
+                                    + " that could not be stored as its final result. Retry with the same key.",
+                            failure);
         }
         try {
             Interrupts.postponed(() -> {
