@@ -31,14 +31,17 @@ export function storeResult(table: string, row: KeyRow | undefined, postgres: bo
 
 /** Reads a key's row outside any branch. */
 export async function findKey(database: Database<unknown>, key: string): Promise<KeyRow | undefined> {
-    const query = `SELECT operation_hash, transaction_id, result_json FROM assent_key WHERE key_hash = '${key}'`;
+    const postgres = database.driver === "pg";
+    const query =
+        `SELECT operation_hash, transaction_id, result_json, ${postgres ? "1" : "@@autocommit"} ` +
+        `FROM (SELECT 1) AS one LEFT JOIN assent_key ON key_hash = '${key}'`;
     const [operation, transaction, result] = (await Connection.use(
         database,
         new Deadline(LOOKUP_TIMEOUT),
         async (connection) => {
             const row = await connection.query(query);
-            // A server can have auto-commit off, and would then reject the branch's XA START.
-            if (database.driver !== "pg") await connection.query("ROLLBACK");
+            // Without auto-commit, the query has begun a transaction, in which the branch's XA START would fail.
+            if (Number(row[3]) === 0) await connection.query("ROLLBACK");
             return row;
         },
     ).catch((cause: unknown) => {
