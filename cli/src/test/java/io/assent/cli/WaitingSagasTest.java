@@ -54,19 +54,19 @@ class WaitingSagasTest {
     }
 
     @Test
-    void cancelWarnsIfItCannotHaveStoppedAWaitingCall() {
+    void cancelWarnsIfTheCallMayWaitUnderAnotherId() {
         report(HOTEL);
         Map<String, Object> saga =
-                Map.of("id", WAITING, "name", "stay", "phase", "FINISHED", "cancelCause", "EXCEPTION", "stepCount", 0);
+                Map.of("id", BLOCKED, "name", "stay", "phase", "FINISHED", "cancelCause", "EXCEPTION", "stepCount", 0);
         node.respond(
-                "POST /v1/sagas/" + WAITING + "/cancel",
+                "POST /v1/sagas/" + BLOCKED + "/cancel",
                 200,
                 Map.of("saga", saga, "steps", List.of(), "nested", List.of()));
 
-        assertThat(node.run("sagas cancel --by anna --reason r", WAITING)
+        assertThat(node.run("sagas cancel --by anna --reason r", BLOCKED)
                         .expect(ExitCode.DEGRADED)
                         .err())
-                .contains("may start it anew");
+                .contains("may now wait under another ID");
     }
 
     @Test

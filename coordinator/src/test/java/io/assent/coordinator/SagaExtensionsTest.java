@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.SystemTest;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -194,6 +195,21 @@ class SagaExtensionsTest extends SagaNodeFixture {
         assertThat(lra.status(stopped).expect(200).header("Assent-Reason")).hasValue("operator");
         assertThat(lra.status(nested).expect(200).header("Assent-Reason")).isEmpty();
         assertThat(lra.status(claimed).expect(200).header("Assent-Reason")).isEmpty();
+    }
+
+    @Test
+    void anOperatorsCancellationOfACancelledSagaIsRecordedAndKeepsItsCause() {
+        String waiting = lra.start("");
+        cancel(waiting, "exception No flight");
+
+        for (String operator : List.of("anna", "berta")) {
+            api.post(Lra.viewPathOf(waiting) + "/cancel", "{'by':'" + operator + "','reason':'Give up'}")
+                    .expect(200);
+        }
+
+        assertThat(lra.status(waiting).expect(200).header("Assent-Reason")).hasValue("operator");
+        assertThat(lra.view(waiting).text("/saga/cancelCause")).isEqualTo("EXCEPTION");
+        assertThat(lra.view(waiting).text("/intervention/by")).isEqualTo("anna");
     }
 
     private void cancel(String saga, String reason) {

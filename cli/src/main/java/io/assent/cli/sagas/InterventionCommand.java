@@ -91,16 +91,15 @@ public abstract class InterventionCommand implements Callable<Integer> {
             return send(ApiPaths.SAGA_CANCEL, null, reason);
         }
 
-        /** Compares names, because each attempt of a waiting call has a saga with another ID. */
+        /** Each attempt of a waiting call can have another saga, and only the cancellation of the latest stops it. */
         @Override
         List<String> warningsAbout(SagaView view, GlobalOptions global) {
-            boolean mayRunAgain = !"OPERATOR".equals(view.saga().cancelCause())
+            boolean mayBeReplaced = !"OPERATOR".equals(view.saga().cancelCause())
                     && Resumptions.fetchOrWarn(global.client(), global.printer()::progress)
-                            .hasName(view.saga().name());
-            return mayRunAgain
-                    ? List.of(
-                            "The saga had already been cancelled, so this request has changed nothing, and its service"
-                                    + " may start it anew. To stop that, see \"Sagas that wait to be resumed\" in the manual.")
+                            .hasOnlyOthersNamed(view.saga().name(), view.saga().id());
+            return mayBeReplaced
+                    ? List.of("The saga had already been cancelled, and its call may now wait under another ID. Check"
+                            + " \"assent sagas waiting\", and cancel that saga too.")
                     : List.of();
         }
     }

@@ -58,8 +58,8 @@ public record Resumptions(ResumptionsView view) {
         return findings;
     }
 
-    boolean hasName(@Nullable String name) {
-        return has(saga -> saga.name().equals(name));
+    boolean hasOnlyOthersNamed(@Nullable String name, String id) {
+        return has(saga -> saga.name().equals(name)) && !has(saga -> saga.id().equals(id));
     }
 
     /** Returns the table of all sagas. */

@@ -234,9 +234,9 @@ final class LraController {
     /** Names an operator's cancellation, so that a service does not start the saga again. */
     private static ResponseEntity<?> statusOf(Saga saga, int scope, HttpServletRequest request) {
         ResponseEntity.BodyBuilder response = ResponseEntity.ok();
-        saga.cancelReason()
-                .filter(reason -> scope == Scope.ROOT && reason.cause() == CancelReason.Cause.OPERATOR)
-                .ifPresent(_ -> response.header(LraHeaders.REASON, LraHeaders.REASON_OPERATOR));
+        if (scope == Scope.ROOT && saga.isCancelledByOperator()) {
+            response.header(LraHeaders.REASON, LraHeaders.REASON_OPERATOR);
+        }
         return LraResponses.value(response, "status", saga.status(scope).wireName(), request);
     }
 

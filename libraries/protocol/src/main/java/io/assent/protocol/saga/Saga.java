@@ -117,6 +117,14 @@ public record Saga(
         });
     }
 
+    /** Returns whether an operator has cancelled the saga, even if it had already been cancelled for another reason. */
+    public boolean isCancelledByOperator() {
+        Scope.End end = root().end();
+        return end != null
+                && end.cancel()
+                && (end.cause() == Scope.Cause.OPERATOR || (intervention != null && intervention.at() > end.at()));
+    }
+
     /** Returns the earliest deadline of the active scopes, or {@link Scope#NO_DEADLINE}. */
     public long nextDeadline() {
         return scopes.stream()

@@ -108,7 +108,7 @@ public final class SagaRows {
     /** Returns the same record as {@link #change(Saga, Saga)}, which also starts the retention of a finished saga. */
     public static LogRecord.RowsChanged change(Saga before, Saga after, long retentionTime) {
         LogRecord.RowsChanged record = change(before, after);
-        if (after.phase() != SagaPhase.FINISHED) {
+        if (after.phase() != SagaPhase.FINISHED || before.phase() == SagaPhase.FINISHED) {
             return record;
         }
         NavigableMap<Bytes, Bytes> puts = new TreeMap<>(record.puts());

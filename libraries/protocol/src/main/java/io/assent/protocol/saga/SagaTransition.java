@@ -204,10 +204,12 @@ public final class SagaTransition {
     /** Ends a scope and its nested scopes. A cancellation also overrides those that have closed (S6). */
     private void decide(int target, boolean cancel, Scope.Cause cause) {
         boolean provisional = !cancel && target != Scope.ROOT;
+        OperatorAction release = saga.intervention(); // It must not look later, even on another leader's clock.
+        long at = release == null ? now : Math.max(now, release.at());
         for (Scope scope : saga.scopes()) {
             if (saga.isWithin(scope.number(), target) && (scope.isActive() || (cancel && !scope.isCancelled()))) {
                 Scope.Cause own = scope.number() == target ? cause : Scope.Cause.PARENT;
-                saga = saga.with(scope.withEnd(new Scope.End(cancel, own, now, provisional)));
+                saga = saga.with(scope.withEnd(new Scope.End(cancel, own, at, provisional)));
                 discardSettlements(scope.number());
             }
         }
@@ -307,8 +309,15 @@ public final class SagaTransition {
     // Operators
 
     private @Nullable SagaRejection endByOperator(SagaEvent.OperatorEnd end) {
-        if (!saga.root().isActive()) {
-            return saga.root().isCancelled() == end.cancel() ? null : SagaRejection.WRONG_STATE;
+        Scope.End earlier = saga.root().end();
+        if (earlier != null) {
+            if (end.cancel() && earlier.cancel() && !saga.isCancelledByOperator()) {
+                // The service of a saga that finishes by itself would otherwise start it anew (S23).
+                OperatorAction action = end.action();
+                long at = Math.max(action.at(), earlier.at() + 1);
+                saga = saga.withIntervention(new OperatorAction(action.by(), action.reason(), at), saga.incarnation());
+            }
+            return earlier.cancel() == end.cancel() ? null : SagaRejection.WRONG_STATE;
         }
         if (!end.cancel() && !saga.isHeld(incarnation)) {
             return SagaRejection.NOT_HELD;

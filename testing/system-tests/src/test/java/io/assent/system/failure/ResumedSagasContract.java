@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Tests that every trip of the {@link ResumingAgency} is booked exactly once, although the agency is killed or frozen at
@@ -186,6 +187,11 @@ abstract class ResumedSagasContract {
                 "alone-sold-out-late", "in-compensation"));
         List<String> points = POINTS.subList(0, POINTS.indexOf("after-close"));
         points.forEach(point -> stops.put("alone-at-" + point, point));
+        // The constraint stops a call between the close of its saga and the last update of its row.
+        JdbcTemplate keys = cluster.databases.getFirst();
+        keys.execute("alter table assent_saga_key add constraint unfinished"
+                + " check (saga_name is null or argument_json is not null)");
+        assertThat(post(agency, "/finishing/alone-closed")).isEqualTo(200);
         cluster.arm("alone-declined", "declined");
         for (String trip : stops.keySet()) {
             cluster.arm(trip, stops.get(trip));
@@ -199,8 +205,9 @@ abstract class ResumedSagasContract {
 
         ChildProcess.stopAll(List.of(deployed));
         agency.kill();
+        keys.execute("alter table assent_saga_key drop constraint unfinished");
 
-        List<String> resumed = new ArrayList<>(List.of("alone-deployed"));
+        List<String> resumed = new ArrayList<>(List.of("alone-deployed", "alone-closed"));
         points.forEach(point -> resumed.add("alone-at-" + point));
         Polling.until(
                 "the surviving instance has run the remaining steps",
@@ -212,9 +219,7 @@ abstract class ResumedSagasContract {
         Polling.until(
                 "every trip has ended",
                 Timeouts.CONDITION.multipliedBy(3),
-                () -> cluster.databases
-                        .getFirst()
-                        .queryForList("select 1 from assent_saga_key where due_at is not null")
+                () -> keys.queryForList("select 1 from assent_saga_key where due_at is not null")
                         .isEmpty());
         cluster.awaitNoOpenSteps();
 
