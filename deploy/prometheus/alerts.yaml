@@ -116,20 +116,6 @@ groups:
           description: "A participant has not confirmed a rollback. If its branch is prepared, it still holds its locks."
           runbook: docs/operating/runbook.md#a-rollback-is-not-confirmed
 
-      # Only the leader of one term knows these branches, so the previous alert ends with that term.
-      # ALERTS_FOR_STATE is the time at which this alert began, which keeps it firing for a day.
-      - alert: AssentRollbackReportLost
-        expr: |
-          (
-            max by (job, group) (assent_attention{code="waits_for_rollback"} offset 1m) > 0
-              unless max by (job, group) (assent_term) == max by (job, group) (assent_term offset 1m)
-          ) or max by (job, group) (ALERTS_FOR_STATE{alertname="AssentRollbackReportLost"} > time() - 86400)
-        labels: {severity: warning}
-        annotations:
-          summary: "Group {{ $labels.group }} lost its leader while rollbacks were unconfirmed. Check the participants' databases for prepared branches."
-          description: "Within the last day, a group has lost a leader that was reporting unconfirmed rollbacks. Their branches may still hold locks."
-          runbook: docs/operating/runbook.md#a-rollback-is-not-confirmed
-
       # A leader rejects new transactions at 20,000 open transactions (assent.log.open-transactions).
       - alert: AssentBranchesPile
         expr: max by (job, group) (assent_branches_pending) > 5000

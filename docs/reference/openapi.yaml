@@ -598,14 +598,132 @@ paths:
         not-ready: "The key's slot is moving to another group. For `PAXOS_COMMIT`:\
           \ not every replica has been reached once."
   /v1/transactions/{id}/resolution:
+    get:
+      tags:
+      - transactions
+      summary: List pending resolutions
+      description: Returns the resolutions that await a second operator under `assent.security.two-person`.
+        They end with their leader.
+      operationId: listPendingResolutions
+      parameters:
+      - name: id
+        in: path
+        description: The transaction ID returned by the begin request
+        required: true
+        schema:
+          type: string
+        example: 0000bigqm7gdregh000000o00002k0000ntnrpim
+      responses:
+        "200":
+          description: The pending resolutions.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PendingResolutionsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        not-found: The ID was never issued.
     post:
       tags:
       - transactions
       summary: Resolve a branch
       description: "Records how a stuck branch ended: one with a heuristic outcome,\
         \ or one whose participant will never acknowledge the commit or the abort.\
-        \ The outcome of the transaction does not change. Resolving a committed branch\
-        \ whose participant can return is unsafe."
+        \ The outcome of the transaction does not change. The first resolution of\
+        \ a branch stands, and appears in the transaction's `resolutions`. If a resolved\
+        \ branch of a committed transaction is still prepared, it waits for an operator."
       operationId: resolveBranch
       parameters:
       - name: id
@@ -628,7 +746,8 @@ paths:
         required: true
       responses:
         "200":
-          description: "The branch is resolved, now or earlier."
+          description: "The caller has resolved the branch, now or earlier. If `resolutions`\
+            \ lacks it, the branch had already ended with that outcome."
           content:
             application/json:
               schema:
@@ -736,8 +855,8 @@ paths:
       x-problems:
         invalid-request: A field is missing or invalid.
         not-found: The ID was never issued.
-        nothing-to-resolve: "The branch is unknown or needs no resolution, or the\
-          \ transaction is undecided. `current` is the transaction."
+        nothing-to-resolve: "The branch has another resolution, is unknown or needs\
+          \ no resolution, or the transaction is undecided. `current` is the transaction."
         expired: The transaction is no longer retained.
         overloaded: A queue is full.
   /v1/transactions/{id}/heuristics:
@@ -1187,7 +1306,7 @@ paths:
 
         For a caller without the role `INITIATOR`, the entries of other participants are skipped too. Its response has the outcome and the code of the reason, but no branches, name, labels or message.
 
-        An operator's abort has the reason `OPERATOR`, whose message names the operator. It lists no branches, and its response has all details. It is refused if the transaction has already aborted for another reason.
+        An operator's abort has the reason `OPERATOR`, whose message names the operator. It lists no branches, and its response has all details. It is refused if the transaction has already aborted, unless it repeats the request that has aborted it.
       operationId: abortTransaction
       parameters:
       - name: id
@@ -2370,7 +2489,7 @@ paths:
 
         `PENDING` means that the transaction is undecided, that this node cannot prove the outcome, or that the ID is malformed or was never issued.
 
-        `EXPIRED` means that the transaction is no longer retained, or belongs to an unknown group or another incarnation.
+        `EXPIRED` means that the transaction is no longer retained, or belongs to an unknown group or another incarnation. It also applies to a branch of a committed transaction that an operator has resolved, which then has a `resolution`.
       operationId: lookUpOutcomes
       requestBody:
         content:
@@ -6519,10 +6638,47 @@ components:
         outcome:
           $ref: "#/components/schemas/BranchOutcome"
           description: "COMMITTED, ABORTED, PENDING or EXPIRED"
+        resolution:
+          anyOf:
+          - $ref: "#/components/schemas/ResolutionView"
+          - type: "null"
+          description: "an operator's resolution of this branch of a committed transaction,\
+            \ which makes the outcome EXPIRED; otherwise absent"
       required:
       - branch
       - outcome
       - transaction
+    ResolutionView:
+      type: object
+      properties:
+        branch:
+          type: string
+          description: the participant id
+        outcome:
+          $ref: "#/components/schemas/Outcome"
+          description: "COMMITTED or ABORTED: the state of the branch's data"
+        by:
+          type: string
+          description: the operator who has made the resolution
+        requestedBy:
+          type:
+          - string
+          - "null"
+          description: the first operator if the resolution needed two; otherwise
+            absent
+        reason:
+          type: string
+          description: the operator's explanation
+        at:
+          type: string
+          format: date-time
+          description: the time of the resolution @since 0.1.0
+      required:
+      - at
+      - branch
+      - by
+      - outcome
+      - reason
     LeaseRequest:
       type: object
       properties:
@@ -7757,6 +7913,7 @@ components:
       - PRE_COMMITTED
       - COMMITTED
       - ABORTED
+      - UNKNOWN
     BranchView:
       type: object
       properties:
@@ -7777,7 +7934,9 @@ components:
             \ connections, or null"
         state:
           $ref: "#/components/schemas/BranchState"
-          description: "WORKING, PREPARED, PRE_COMMITTED, COMMITTED or ABORTED"
+          description: "WORKING, PREPARED, PRE_COMMITTED, COMMITTED, ABORTED or UNKNOWN;\
+            \ after a heuristic outcome or a resolution, it can differ from the transaction's\
+            \ outcome"
         vote:
           anyOf:
           - $ref: "#/components/schemas/Vote"
@@ -8088,6 +8247,13 @@ components:
           format: date-time
           description: "the time at which the last branch acknowledged the outcome,\
             \ or null"
+        resolutions:
+          type:
+          - array
+          - "null"
+          description: the operators' resolutions of branches; absent if none is known
+          items:
+            $ref: "#/components/schemas/ResolutionView"
       required:
       - branches
       - group
@@ -8427,6 +8593,42 @@ components:
       - node
       - transaction
       - type
+    PendingResolutionsEntry:
+      type: object
+      properties:
+        branch:
+          type: string
+          description: the participant id
+        outcome:
+          $ref: "#/components/schemas/Outcome"
+          description: the submitted outcome
+        by:
+          type: string
+          description: the operator who submitted the resolution
+        reason:
+          type: string
+          description: that operator's explanation
+        confirmBefore:
+          type: string
+          description: the time before which a second operator must submit the same
+            branch and outcome
+      required:
+      - branch
+      - by
+      - confirmBefore
+      - outcome
+      - reason
+    PendingResolutionsView:
+      type: object
+      properties:
+        pending:
+          type: array
+          description: "the resolutions that await a second operator, oldest first\
+            \ @since 0.1.0"
+          items:
+            $ref: "#/components/schemas/PendingResolutionsEntry"
+      required:
+      - pending
     PlanStep:
       type: object
       properties:
@@ -8816,6 +9018,13 @@ components:
           format: date-time
           description: "the time at which the last branch acknowledged the outcome,\
             \ or null"
+        resolutions:
+          type:
+          - array
+          - "null"
+          description: the operators' resolutions of branches; absent if none is known
+          items:
+            $ref: "#/components/schemas/ResolutionView"
         age:
           type:
           - string

@@ -106,7 +106,8 @@ POST /v1/transactions/{id}/abort:
 
 
     An operator's abort has the reason `OPERATOR`, whose message names the operator. It lists no branches, and its
-    response has all details. It is refused if the transaction has already aborted for another reason.
+    response has all details. It is refused if the transaction has already aborted, unless it repeats the request that
+    has aborted it.
   responses:
     "200":
       description: The transaction aborted, now or earlier.
@@ -329,11 +330,14 @@ POST /v1/transactions/{id}/resolution:
   summary: Resolve a branch
   description: >-
     Records how a stuck branch ended: one with a heuristic outcome, or one whose participant will never acknowledge the
-    commit or the abort. The outcome of the transaction does not change. Resolving a committed branch whose participant
-    can return is unsafe.
+    commit or the abort. The outcome of the transaction does not change. The first resolution of a branch stands, and
+    appears in the transaction's `resolutions`. If a resolved branch of a committed transaction is still prepared, it
+    waits for an operator.
   responses:
     "200":
-      description: The branch is resolved, now or earlier.
+      description: >-
+        The caller has resolved the branch, now or earlier. If `resolutions` lacks it, the branch had already ended with
+        that outcome.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
       description: >-
@@ -344,9 +348,23 @@ POST /v1/transactions/{id}/resolution:
     invalid-request: A field is missing or invalid.
     not-found: The ID was never issued.
     nothing-to-resolve: >-
-      The branch is unknown or needs no resolution, or the transaction is undecided. `current` is the transaction.
+      The branch has another resolution, is unknown or needs no resolution, or the transaction is undecided. `current`
+      is the transaction.
     expired: The transaction is no longer retained.
     overloaded: A queue is full.
+
+GET /v1/transactions/{id}/resolution:
+  operationId: listPendingResolutions
+  tags: [transactions]
+  summary: List pending resolutions
+  description: >-
+    Returns the resolutions that await a second operator under `assent.security.two-person`. They end with their leader.
+  responses:
+    "200":
+      description: The pending resolutions.
+      content: {application/json: {schema: {$ref: "#/components/schemas/PendingResolutionsView"}}}
+  x-problems:
+    not-found: The ID was never issued.
 
 GET /v1/sagas:
   operationId: findSagas
@@ -541,6 +559,7 @@ POST /v1/outcomes/lookup:
 
 
     `EXPIRED` means that the transaction is no longer retained, or belongs to an unknown group or another incarnation.
+    It also applies to a branch of a committed transaction that an operator has resolved, which then has a `resolution`.
   x-problems:
     invalid-request: A field is missing.
     too-large: The request lists too many branches.

@@ -95,6 +95,7 @@ class ApiDescriptionTest {
                         "watchEvents",
                         "findTransactions",
                         "resolveBranch",
+                        "listPendingResolutions",
                         "findSagas",
                         "getSaga",
                         "cancelSaga",

@@ -367,7 +367,8 @@ final class FakeGroup implements Group {
         boolean led = leadership.ready();
         return Stream.concat(
                         led ? open.stream() : Stream.empty(),
-                        state.open().stream().map(transaction -> Situation.of(transaction, led)))
+                        state.open().stream()
+                                .map(transaction -> Situation.of(transaction, Transaction.of(transaction), led)))
                 .map(FakeGroup::listed);
     }
 

@@ -61,7 +61,7 @@ class OperatorNameTest {
         resolve(by).expect(200);
 
         assertThat(group.lastRequest().argument())
-                .isEqualTo(new Group.Resolution("bank-b", Outcome.ABORTED, "anna", "the disk is gone", "anna"));
+                .isEqualTo(new Group.Resolution("bank-b", Outcome.ABORTED, "anna", "the disk is gone", "anna", null));
     }
 
     @Test

@@ -159,7 +159,8 @@ class ReadTest {
 
         assertThat(reply.text("/state")).isEqualTo("ABORTED");
         assertThat(reply.text("/outcome")).isEqualTo("ABORTED");
-        assertThat(reply.text("/reason/code")).isEqualTo("COORDINATOR_LOST");
+        assertThat(reply.text("/reason/code")).isEqualTo("PRESUMED");
+        assertThat(reply.text("/reason/message")).contains("The cause of the abort is unknown while");
     }
 
     @Test

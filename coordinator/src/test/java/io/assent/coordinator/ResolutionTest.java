@@ -57,7 +57,7 @@ class ResolutionTest {
                         "resolve",
                         id,
                         new Group.Resolution(
-                                "bank-b", Outcome.ABORTED, "anna", "the disk is gone", "unauthenticated caller"),
+                                "bank-b", Outcome.ABORTED, "anna", "the disk is gone", "unauthenticated caller", null),
                         null));
     }
 

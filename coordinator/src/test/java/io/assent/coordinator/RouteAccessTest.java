@@ -77,6 +77,7 @@ class RouteAccessTest {
             Map.entry("POST /v1/transactions/{id}/commit", "INITIATOR"),
             Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR PARTICIPANT OPERATOR"),
             Map.entry("POST /v1/transactions/{id}/resolution", "OPERATOR"),
+            Map.entry("GET /v1/transactions/{id}/resolution", "OPERATOR VIEWER"),
             Map.entry("GET /v1/sagas", "OPERATOR VIEWER"),
             Map.entry("GET /v1/sagas/{id}", "OPERATOR VIEWER"),
             Map.entry("POST /v1/sagas/{id}/cancel", "OPERATOR"),

@@ -71,10 +71,16 @@ class TwoOperatorsTest {
         resolve("anna", "ABORTED").expect(202);
         resolve("berta", "COMMITTED").expect(202);
         assertThat(group.requests()).isEmpty();
+        Api.Reply pending =
+                api.get("/v1/transactions/" + id + "/resolution", "Authorization", "Bearer berta-" + SECRET);
+        assertThat(pending.expect(200).text("/pending/0/by")).isEqualTo("anna");
+        assertThat(pending.text("/pending/0/reason")).isEqualTo("the disk is gone");
+        assertThat(pending.text("/pending/1/outcome")).isEqualTo("COMMITTED");
 
         assertThat(resolve("berta", "ABORTED").expect(200).text("/outcome")).isEqualTo("COMMITTED");
         assertThat(group.lastRequest().argument())
-                .isEqualTo(new Group.Resolution("bank-b", Outcome.ABORTED, "berta", "the disk is gone", "berta"));
+                .isEqualTo(
+                        new Group.Resolution("bank-b", Outcome.ABORTED, "berta", "the disk is gone", "berta", "anna"));
 
         resolve("berta", "ABORTED").expect(202);
     }

@@ -2,6 +2,7 @@ package io.assent.coordinator.history;
 
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.leader.Transaction.BranchState;
 import io.assent.coordinator.leader.Varint;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.state.HeuristicOutcome;
@@ -86,7 +87,8 @@ final class BatchWriter {
         writeString(branch.participant());
         writeString(branch.endpoint());
         writeString(branch.fallbackEndpoint());
-        writeString(branch.state());
+        // The format predates UNKNOWN, as which a finished transaction's WORKING is reported too.
+        writeString(branch.state() == BranchState.UNKNOWN ? BranchState.WORKING : branch.state());
         writeString(branch.vote());
         writeVarLong(branch.attempts());
         writeString(branch.lastError());

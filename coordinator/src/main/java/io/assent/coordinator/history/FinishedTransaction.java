@@ -44,9 +44,16 @@ record FinishedTransaction(Transaction transaction, Timeline timeline) {
         return new Timeline(timeline.events(), timeline.complete() && allResolved);
     }
 
+    /** Returns the transaction without the states that may be outdated, because a branch can confirm its rollback later. */
+    Transaction reported() {
+        return transaction.withBranches(transaction.branches().stream()
+                .map(branch -> branch.awaitsRollback() ? branch.withState(Transaction.BranchState.UNKNOWN) : branch)
+                .toList());
+    }
+
     /** Returns the transaction in the form that searches use. */
     ListedTransaction toListed() {
-        return new ListedTransaction(transaction.id(), beganAt(), () -> Situation.ended(transaction, List.of()));
+        return new ListedTransaction(transaction.id(), beganAt(), () -> Situation.ended(reported(), List.of()));
     }
 
     long beganAt() {

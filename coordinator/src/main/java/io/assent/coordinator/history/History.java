@@ -2,6 +2,7 @@ package io.assent.coordinator.history;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
 import io.assent.coordinator.leader.Archive;
+import io.assent.coordinator.leader.ArchiveReader;
 import io.assent.coordinator.leader.HeapShare;
 import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.SteadyClock;
@@ -40,7 +41,7 @@ import org.springframework.stereotype.Component;
  * counted.
  */
 @Component
-public final class History implements Archive, DisposableBean {
+public final class History implements Archive, ArchiveReader, DisposableBean {
 
     private static final Logger LOG = LoggerFactory.getLogger(History.class);
 
@@ -195,6 +196,11 @@ public final class History implements Archive, DisposableBean {
     /** Returns the stored entry of a transaction that finished on this node, if any. */
     Optional<FinishedTransaction> find(TransactionId id) {
         return read(() -> store.find(id), Optional.empty());
+    }
+
+    @Override
+    public Optional<Transaction> findTransaction(TransactionId id) {
+        return find(id).map(FinishedTransaction::reported);
     }
 
     /**

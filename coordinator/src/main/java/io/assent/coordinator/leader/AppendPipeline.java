@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A record that a caller is waiting for is appended immediately, up to a limit of batches in flight. Any other
  * record joins the next batch, or is appended after a linger time.
  *
- * <p>Changes of rows are small and numerous, so they are collected. They wait for the batches in flight, and
+ * <p>The changes of sagas' rows are small and numerous, so they are collected. They wait for the batches in flight, and
  * for a delay that grows with the number of changes in the previous batch. A single caller is therefore not delayed.
+ * Nobody waits for the change of a {@linkplain TransactionNote note}, which joins the record that follows it.
  *
  * <p>Confined to the group's event loop.
  */
@@ -57,10 +58,10 @@ final class AppendPipeline {
     /** Whether a caller is waiting for one of the pending records. */
     private boolean awaited;
 
-    /** The number of pending records that change rows. */
+    /** The number of pending changes of rows that a caller awaits. */
     private int pendingRows;
 
-    /** The number of records in the previous batch that change rows. */
+    /** The number of such changes in the previous batch. */
     private int previousRows;
 
     /** The start of the linger time of the pending records, or {@link #UNSET} until the next flush sets it. */
@@ -79,11 +80,19 @@ final class AppendPipeline {
             pendingSince = UNSET;
         }
         pending.add(record);
-        if (record instanceof LogRecord.RowsChanged) {
+        if (isAwaitedWrite(record)) {
             pendingRows++;
-        } else {
+        } else if (!isNote(record)) {
             awaited |= !(record instanceof LogRecord.OfTransaction transactionRecord && transactionRecord.mayWait());
         }
+    }
+
+    private boolean isAwaitedWrite(LogRecord record) {
+        return record instanceof LogRecord.RowsChanged && writes.containsKey(record);
+    }
+
+    private boolean isNote(LogRecord record) {
+        return record instanceof LogRecord.RowsChanged && !writes.containsKey(record);
     }
 
     /** Adds a record, and the response that {@link #completeWrite} completes once it has been applied. */
@@ -161,12 +170,12 @@ final class AppendPipeline {
         int bytes = 0;
         previousRows = 0;
         while (!pending.isEmpty()
-                && records.size() < MAX_RECORDS
+                && (records.size() < MAX_RECORDS || isNote(records.getLast()))
                 && (records.isEmpty() || bytes + sizeOf(pending.peek()) <= MAX_BYTES)) {
             LogRecord record = pending.remove();
             bytes += sizeOf(record);
             records.add(record);
-            previousRows += record instanceof LogRecord.RowsChanged ? 1 : 0;
+            previousRows += isAwaitedWrite(record) ? 1 : 0;
         }
         pendingRows -= previousRows;
         Log.BatchId id = new Log.BatchId(BATCH_IDS.incrementAndGet());
@@ -192,7 +201,7 @@ final class AppendPipeline {
     void requeue(Batch batch, boolean unknown, long now) {
         for (int i = batch.records().size() - 1; i >= 0; i--) {
             pending.addFirst(batch.records().get(i));
-            pendingRows += pending.peekFirst() instanceof LogRecord.RowsChanged ? 1 : 0;
+            pendingRows += isAwaitedWrite(batch.records().get(i)) ? 1 : 0;
         }
         barriers.addAll(batch.barriers());
         awaited = true;

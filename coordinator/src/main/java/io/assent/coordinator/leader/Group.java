@@ -12,6 +12,7 @@ import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -41,8 +42,15 @@ public interface Group {
      * @param operator the operator's name
      * @param reason the operator's explanation
      * @param caller the identity of the caller, as far as the node can determine it
+     * @param requestedBy the first operator under the two-person rule, or null
      */
-    record Resolution(String participant, Outcome outcome, String operator, String reason, String caller) {}
+    record Resolution(
+            String participant,
+            Outcome outcome,
+            String operator,
+            String reason,
+            String caller,
+            @Nullable String requestedBy) {}
 
     /**
      * The parameters of a begin request.
@@ -163,7 +171,7 @@ public interface Group {
 
     /**
      * Ends a commit pause. The response is {@link LeaderResponse.Paused} only if the pause has lasted until now, and it
-     * then also serves as a read barrier.
+     * then also serves as a read barrier. Otherwise it is a {@link LeaderResponse.BrokenPause}.
      */
     CompletableFuture<LeaderResponse> endPause(long key);
 
@@ -199,6 +207,14 @@ public interface Group {
         return shown == null || shown.outcome() == null ? Transaction.finished(id, knownOutcome) : shown;
     }
 
+    /** Returns the replicated resolution of a branch, if an operator has made one. */
+    default Optional<Transaction.Resolution> resolutionOf(TransactionId id, String participant) {
+        return Optional.ofNullable(new NoteRows(state().rows()).find(id)).stream()
+                .flatMap(stored -> stored.note().resolutions().stream())
+                .filter(resolution -> resolution.participant().equals(participant))
+                .findFirst();
+    }
+
     /** Returns the events that the current leader on this node has recorded and still holds for a transaction. */
     Timeline timeline(TransactionId id);
 
@@ -209,7 +225,10 @@ public interface Group {
      */
     Stream<ListedTransaction> open();
 
-    /** Streams the recently finished transactions that the leader still holds in memory. Empty on a follower. */
+    /**
+     * Streams the finished transactions that the leader still holds in memory, and those with a heuristic outcome or an
+     * operator's intervention. Empty on a follower.
+     */
     Stream<ListedTransaction> ended();
 
     /** Returns what this node can prove about a transaction's outcome (rules U1 to U5). */

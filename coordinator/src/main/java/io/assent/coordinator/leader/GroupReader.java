@@ -2,7 +2,6 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.MemberVote;
 import io.assent.protocol.state.OpenTransaction;
@@ -23,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * in an earlier state, or twice.
  */
 record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClock clock) {
+
+    /** The number of finished transactions that a search reads from their notes. The histories have the older ones. */
+    private static final int MAX_LISTED_NOTES = 10_000;
+
     /** Returns this node's view of a transaction, or null if it has none. */
     @Nullable
     Transaction show(TransactionId id) {
@@ -36,13 +39,17 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
             return recent.toView();
         }
         if (status instanceof TransactionStatus.Open open) {
-            return Transaction.of(open.transaction());
+            return notes().complete(Transaction.of(open.transaction()));
         }
         OutcomeReader.Result outcome = OutcomeReader.read(state, table, id);
         return switch (outcome.status()) {
-            case COMMITTED, ABORTED -> Transaction.finished(id, outcome);
+            case COMMITTED, ABORTED -> notes().complete(Transaction.finished(id, outcome));
             case PENDING, EXPIRED, NEVER_ISSUED -> null;
         };
+    }
+
+    private NoteRows notes() {
+        return new NoteRows(state.rows());
     }
 
     /** Returns the timeline that this leader has recorded for a transaction, or {@link Timeline#NONE}. */
@@ -88,11 +95,20 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         return Stream.concat(Stream.concat(active, others), unconfirmed);
     }
 
-    /** Streams the recently finished transactions that the leader still holds, newest first within each outcome. */
+    /** Streams the finished transactions that the leader still holds, and then those that have a retained note. */
     Stream<ListedTransaction> ended() {
-        return table == null
-                ? Stream.empty()
-                : table.recent().map(entry -> toListed(entry, () -> Situation.ended(entry.toView(), List.of())));
+        TransactionTable leaderTable = table;
+        if (leaderTable == null) {
+            return Stream.empty();
+        }
+        Stream<ListedTransaction> noted = notes().retained(MAX_LISTED_NOTES)
+                .map(stored -> stored.note().id())
+                .filter(id -> leaderTable.getOrRecent(id) == null && state.open(id) == null)
+                .flatMap(id -> Stream.ofNullable(show(id)))
+                .map(view -> toListed(view, () -> Situation.ended(view, List.of())));
+        return Stream.concat(
+                leaderTable.recent().map(entry -> toListed(entry, () -> Situation.ended(entry.toView(), List.of()))),
+                noted);
     }
 
     private long phaseStartMillis(TransactionTable.Entry entry) {
@@ -100,15 +116,16 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
     }
 
     private static ListedTransaction toListed(TransactionTable.Entry entry, Supplier<Situation> situation) {
-        CoordinatorRole role = entry.role();
-        return new ListedTransaction(
-                role.id(), ListedTransaction.bornAt(role.origin().createdAt(), entry.decidedAt()), situation);
+        return new ListedTransaction(entry.role().id(), entry.bornAt(), situation);
     }
 
-    private static ListedTransaction toListed(OpenTransaction open, boolean leaderTable) {
+    private ListedTransaction toListed(OpenTransaction open, boolean leaderTable) {
+        Transaction view = notes().complete(Transaction.of(open));
+        return toListed(view, () -> Situation.of(open, view, leaderTable));
+    }
+
+    private static ListedTransaction toListed(Transaction view, Supplier<Situation> situation) {
         return new ListedTransaction(
-                open.id(),
-                ListedTransaction.bornAt(open.createdAt(), open.decidedAt()),
-                () -> Situation.of(open, leaderTable));
+                view.id(), ListedTransaction.bornAt(view.createdAt(), view.decidedAt()), situation);
     }
 }

@@ -42,7 +42,8 @@ final class Leader {
     private final Outbox outbox;
     private final TransactionDriver driver;
     private final ResponseWaiters waiters = new ResponseWaiters();
-    private final PendingResolutions resolutions;
+    private final NoteKeeper notes;
+    private final Resolutions resolutions;
     private final RetentionCheck retention;
     private final ReplicaRegistration registration;
     private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
@@ -80,8 +81,9 @@ final class Leader {
         transactionsToAdopt = state().open().iterator();
         stateResponses = new StateResponses(
                 new GroupReader(state(), table, context.settings().clock()));
-        resolutions = new PendingResolutions(stateResponses);
-        driver = new TransactionDriver(context, table, pipeline, outbox, waiters, resolutions);
+        notes = new NoteKeeper(state(), table, pipeline);
+        driver = new TransactionDriver(context, table, pipeline, outbox, waiters, notes);
+        resolutions = driver.resolutions();
         protocols = driver.protocols();
         handover = new Handover(context, table, driver, this::begin);
         instances = new InstanceWatch(context, table, driver);
@@ -92,6 +94,7 @@ final class Leader {
         if (state().version() < ClusterVersion.MINIMUM) {
             pipeline.add(new LogRecord.Version(ClusterVersion.MINIMUM));
         }
+        driver.adoptUnconfirmedAborts();
     }
 
     private GroupState state() {
@@ -155,7 +158,7 @@ final class Leader {
             // The iterator may be stale, so look up the current state.
             TransactionId id = transactionsToAdopt.next().id();
             OpenTransaction open = state().open(id);
-            if (open != null && id.birthTerm() < table.term() && !table.contains(id)) {
+            if (open != null && id.birthTerm() < table.term() && table.getOrRecent(id) == null) {
                 driver.adopt(open);
             }
         }
@@ -169,6 +172,7 @@ final class Leader {
         inlineCommits().sendOverdue(now);
         instances.runDueTasks(now);
         table.unconfirmedAborts().resendIfDue(outbox, now);
+        notes.runDueTasks(now, context.nanos());
         protocols.runDueTasks(now);
         retention.pollRecord(now, state(), table, protocols).ifPresent(pipeline::add);
         registration.pollRecord(now, state(), context.log()).ifPresent(pipeline::add);
@@ -230,13 +234,16 @@ final class Leader {
     }
 
     private void handleApplied(LogRecord record, ApplyResult result) {
+        if (record instanceof LogRecord.RowsChanged rows) {
+            notes.onApplied(rows, result);
+        }
         if (!(record instanceof LogRecord.OfTransaction ofTransaction)) {
             return;
         }
         TransactionTable.Entry entry = table.findAffectedBy(ofTransaction);
         waiters.completeEnlistment(record, result, entry);
         if (entry != null) {
-            resolutions.addToTimeline(record, result, entry.timeline(), context.now());
+            resolutions.addToTimeline(record, result, entry);
             handleApplied(entry, ofTransaction, result);
             if (record instanceof LogRecord.HeuristicResolved && !table.contains(ofTransaction.transaction())) {
                 context.settings().archive().add(entry.toView(), entry.timeline()::read);
@@ -268,7 +275,7 @@ final class Leader {
                         handleExpiredReply(entry, replied.message());
                     }
                 } else {
-                    table.unconfirmedAborts().onReply(replied.message(), replied.reply(), context.now());
+                    driver.onLateReply(replied.message(), replied.reply());
                 }
                 contradictions.compareWithReply(replied.message(), replied.reply());
             }
@@ -280,6 +287,7 @@ final class Leader {
                 if (entry != null) {
                     entry.recordAttempt(failed.message().branch(), failed.error());
                     entry.timeline().addRetry(context.now(), failed.message().branch(), failed.error());
+                    notes.markStuck(entry);
                 }
             }
             case Notification.CapacityAvailable available -> outbox.requeueBacklog(available.endpoint());
@@ -440,7 +448,8 @@ final class Leader {
     }
 
     private void handle(Request.OfTransaction request) {
-        if (request instanceof Request.Resolve resolve && driver.resolveRollback(resolve)) {
+        if (request instanceof Request.Resolve resolve
+                && (resolutions.rejectIfResolved(resolve) || resolutions.confirmRollback(resolve))) {
             return;
         }
         if (!request.reportedBranches().isEmpty()) {

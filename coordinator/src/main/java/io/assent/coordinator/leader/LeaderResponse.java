@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /** The response of a group's leader to a request. A rejection is a regular response, not an exception. */
 public sealed interface LeaderResponse {
@@ -23,6 +22,9 @@ public sealed interface LeaderResponse {
 
     /** The request was rejected and changed nothing. */
     record Rejected(RequestRefusal reason, Transaction transaction) implements LeaderResponse {}
+
+    /** Another operator, or one with another outcome, has already resolved the branch. The request changed nothing. */
+    record AlreadyResolved(Transaction.Resolution earlier, Transaction transaction) implements LeaderResponse {}
 
     /** The idempotency key was already used by a begin request with a different body. */
     record KeyTaken(TransactionId by) implements LeaderResponse {}
@@ -48,12 +50,16 @@ public sealed interface LeaderResponse {
      */
     record Paused(long ticket, long millisLeft) implements LeaderResponse {}
 
-    /**
-     * A commit pause was refused, or has not lasted until the request to end it.
-     *
-     * @param refusal the reason for a refusal, otherwise null
-     */
-    record NotPaused(@Nullable PauseRefusal refusal) implements LeaderResponse {}
+    /** A commit pause was refused. */
+    record NotPaused(PauseRefusal refusal) implements LeaderResponse {}
+
+    /** The reason why a commit pause has not lasted until the request to end it. */
+    enum BrokenPause implements LeaderResponse {
+        LIMIT_REACHED,
+        ALREADY_ENDED,
+        /** The pause has ended with its leader's term, or is so old that the leader has forgotten it. */
+        LEADER_REPLACED
+    }
 
     /** Responses that contain no data. */
     enum Plain implements LeaderResponse {

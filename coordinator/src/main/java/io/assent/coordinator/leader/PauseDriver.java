@@ -1,5 +1,6 @@
 package io.assent.coordinator.leader;
 
+import io.assent.coordinator.leader.LeaderResponse.BrokenPause;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -9,10 +10,12 @@ import io.assent.protocol.pause.PauseQueue;
 import io.assent.protocol.pause.PauseRefusal;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.OpenTransaction;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -33,6 +36,9 @@ final class PauseDriver implements PauseQueue.Host {
     /** Limits the search for a participant's ID, which runs on the event loop. */
     private static final int MAX_RECENT = 2_000;
 
+    /** The number of ended pauses whose readers can still learn why. */
+    private static final int MAX_ENDINGS = 1_000;
+
     private final Leader.Context context;
     private final TransactionTable table;
     private final TransactionDriver driver;
@@ -43,6 +49,11 @@ final class PauseDriver implements PauseQueue.Host {
     /** The transactions whose commit requests the current pause has deferred. */
     private final Set<TransactionTable.Entry> held = new LinkedHashSet<>();
 
+    /** The causes that have ended the latest confirmed pauses, by key. */
+    private final SequencedMap<Long, BrokenPause> endings = new LinkedHashMap<>();
+
+    private long confirmedKey;
+    private boolean steppingDown;
     private long nextTaskAt = Long.MAX_VALUE;
 
     PauseDriver(Leader.Context context, TransactionTable table, TransactionDriver driver, AppendPipeline pipeline) {
@@ -65,12 +76,13 @@ final class PauseDriver implements PauseQueue.Host {
                         pause.limit().toMillis(),
                         pause.maxWait().toMillis(),
                         pause.timeLeft().toMillis(),
-                        refusal -> request.response().complete(toResponse(refusal, ticket))),
+                        refusal -> request.response().complete(toResponse(refusal, pause.key(), ticket))),
                 context.now());
     }
 
-    private LeaderResponse toResponse(@Nullable PauseRefusal refusal, long ticket) {
+    private LeaderResponse toResponse(@Nullable PauseRefusal refusal, long key, long ticket) {
         if (refusal == null) {
+            confirmedKey = key;
             return new LeaderResponse.Paused(ticket, queue.timeLeft(context.now()));
         }
         return refusal == PauseRefusal.Plain.STEPPING_DOWN
@@ -81,9 +93,9 @@ final class PauseDriver implements PauseQueue.Host {
     /** Resumes commits at once, and responds when the log has shown that no later leader was committing (C5). */
     void end(Request.EndPause request) {
         OptionalLong ticket = queue.end(request.key(), context.now());
-        LeaderResponse broken = new LeaderResponse.NotPaused(null);
+        LeaderResponse broken = BrokenPause.LEADER_REPLACED;
         if (ticket.isEmpty()) {
-            request.response().complete(broken);
+            request.response().complete(endings.getOrDefault(request.key(), BrokenPause.LEADER_REPLACED));
             return;
         }
         CompletableFuture<LeaderResponse> barrier = new CompletableFuture<>();
@@ -111,7 +123,8 @@ final class PauseDriver implements PauseQueue.Host {
      * @param serving false during a handover, which must not wait for held transactions and would end the pause anyway
      */
     void runDueTasks(long now, boolean serving) {
-        if (!serving) {
+        steppingDown = !serving;
+        if (steppingDown) {
             queue.stepDown(now);
         }
         nextTaskAt = queue.advance(now);
@@ -174,6 +187,14 @@ final class PauseDriver implements PauseQueue.Host {
     @Override
     public void resume(PauseQueue.Ending ending, long millis) {
         context.settings().observer().paused(ending, millis);
+        if (ending != PauseQueue.Ending.REFUSED && !steppingDown) {
+            endings.put(
+                    confirmedKey,
+                    ending == PauseQueue.Ending.ENDED ? BrokenPause.ALREADY_ENDED : BrokenPause.LIMIT_REACHED);
+            if (endings.size() > MAX_ENDINGS) {
+                endings.pollFirstEntry();
+            }
+        }
         List<TransactionTable.Entry> entries = List.copyOf(held);
         held.clear();
         entries.forEach(driver::acceptDeferred);

@@ -92,9 +92,7 @@ public record Situation(
      *
      * @param hasLeader whether the group has a leader, which will adopt the transaction shortly
      */
-    public static Situation of(OpenTransaction open, boolean hasLeader) {
-        Transaction view = Transaction.of(open);
-
+    public static Situation of(OpenTransaction open, Transaction view, boolean hasLeader) {
         Waits waits = switch (open.phase()) {
             case ENROLLED -> open.members() == null ? Waits.NOBODY : Waits.VOTES;
             case ONE_PHASE -> Waits.OUTCOME;

@@ -93,7 +93,9 @@ final class StateResponses {
             CoordinatorEvent.Resolved resolution, OutcomeReader.Result known, Transaction transaction) {
         boolean alreadyResolved = transaction.heuristics().stream()
                 .anyMatch(h -> h.resolved() && h.participant().equals(resolution.participant()));
-        boolean isMember = transaction.outcome() == Outcome.ABORTED // An abort retains no member list.
+        boolean isMember = (transaction.outcome() == Outcome.ABORTED // An abort retains no member list.
+                        && transaction.branches().isEmpty())
+                || transaction.branches().stream().anyMatch(b -> b.participant().equals(resolution.participant()))
                 || known.members().stream().anyMatch(m -> m.participant().equals(resolution.participant()));
         return alreadyResolved || (isMember && resolution.outcome() == transaction.outcome());
     }

@@ -1,5 +1,7 @@
 package io.assent.coordinator.leader;
 
+import static io.assent.protocol.api.BeginRequest.FINGERPRINT_LABEL;
+
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
@@ -13,6 +15,7 @@ import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param outcome the outcome, or null if it is not known yet
  * @param reason the abort reason, or null
- * @param description known only to the leader that began the transaction; {@link Description#NONE} elsewhere
+ * @param description {@link Description#NONE} if it is unknown
  * @param term the term that owns the transaction
+ * @param resolutions the known resolutions, at most one for each branch
  */
 public record Transaction(
         TransactionId id,
@@ -36,10 +40,85 @@ public record Transaction(
         long createdAt,
         long deadline,
         long decidedAt,
-        long completedAt) {
+        long completedAt,
+        List<Resolution> resolutions) {
 
     static final String FORGOTTEN_ERROR =
             "The participant replied EXPIRED: it has forgotten an unfinished transaction.";
+
+    /** Corrects the states of the branches. The protocols count any heuristic outcome as an acknowledgement. */
+    public Transaction {
+        if (!heuristics.isEmpty() || !resolutions.isEmpty()) {
+            branches = branches.stream()
+                    .map(branch -> branch.withState(actualState(branch, heuristics, resolutions)))
+                    .toList();
+        }
+    }
+
+    /** Creates a view without resolutions. */
+    // Justification for ParameterNumber: these are the components of the record.
+    public Transaction(
+            TransactionId id,
+            State state,
+            @Nullable Outcome outcome,
+            @Nullable AbortReason reason,
+            List<HeuristicOutcome> heuristics,
+            List<Branch> branches,
+            Description description,
+            long term,
+            long createdAt,
+            long deadline,
+            long decidedAt,
+            long completedAt) {
+        this(
+                id,
+                state,
+                outcome,
+                reason,
+                heuristics,
+                branches,
+                description,
+                term,
+                createdAt,
+                deadline,
+                decidedAt,
+                completedAt,
+                List.of());
+    }
+
+    private static BranchState actualState(
+            Branch branch, List<HeuristicOutcome> heuristics, List<Resolution> resolutions) {
+        Optional<BranchState> reported = heuristics.stream()
+                .filter(each -> !each.resolved() && each.participant().equals(branch.participant()))
+                .findFirst()
+                .map(each -> switch (each.kind()) {
+                    case COMMIT -> BranchState.COMMITTED;
+                    case ROLLBACK -> BranchState.ABORTED;
+                    case MIXED, HAZARD -> BranchState.UNKNOWN;
+                });
+        return reported.or(() -> resolutionOf(branch.participant(), resolutions)
+                        .map(each -> each.outcome() == Outcome.COMMITTED ? BranchState.COMMITTED : BranchState.ABORTED))
+                .orElse(branch.state());
+    }
+
+    /** Returns the resolution of a branch, if it is known to have one. */
+    public Optional<Resolution> resolutionOf(String participant) {
+        return resolutionOf(participant, resolutions);
+    }
+
+    private static Optional<Resolution> resolutionOf(String participant, List<Resolution> resolutions) {
+        return resolutions.stream()
+                .filter(each -> each.participant().equals(participant))
+                .findFirst();
+    }
+
+    /** Returns whether the transaction has aborted, and this node has at most inferred a reason from its absence. */
+    public boolean hasUnknownCause() {
+        boolean inferred = reason != null
+                && createdAt == 0
+                && (reason.code() == AbortReason.Code.COORDINATOR_LOST || reason.code() == AbortReason.Code.PRESUMED);
+        return outcome == Outcome.ABORTED && (reason == null || inferred);
+    }
 
     /** The state of a transaction. The constant names are part of the API. */
     public enum State {
@@ -58,11 +137,38 @@ public record Transaction(
         PREPARED,
         PRE_COMMITTED,
         COMMITTED,
-        ABORTED
+        ABORTED,
+        UNKNOWN
     }
 
     /**
-     * The metadata that the initiator supplied at begin. It is not replicated.
+     * An operator's record of how a branch has ended.
+     *
+     * @param requestedBy the first operator under the two-person rule, or null
+     */
+    public record Resolution(
+            String participant,
+            Outcome outcome,
+            String operator,
+            @Nullable String requestedBy,
+            String reason,
+            long at) {
+
+        /** Returns the names of the operators. */
+        public String authors() {
+            return requestedBy == null ? operator : requestedBy + " and " + operator;
+        }
+
+        /** Returns whether a request repeats this resolution, as the retry of one of its operators does. */
+        public boolean isRepeatedBy(Group.Resolution request) {
+            return outcome == request.outcome()
+                    && (operator.equals(request.operator())
+                            || request.operator().equals(requestedBy));
+        }
+    }
+
+    /**
+     * The metadata that the initiator supplied at begin. It is replicated only in a {@link TransactionNote}.
      *
      * @param labels the labels, or null if unknown
      */
@@ -73,6 +179,11 @@ public record Transaction(
 
         /** The description used when no metadata is known. */
         public static final Description NONE = new Description(null, null, null);
+
+        /** Returns whether the application has given labels. The SDK's own fingerprint identifies nothing to operators. */
+        boolean hasLabels() {
+            return labels != null && labels.size() > (labels.containsKey(FINGERPRINT_LABEL) ? 1 : 0);
+        }
     }
 
     /**
@@ -101,6 +212,15 @@ public record Transaction(
         public boolean isInDoubt() {
             return state == BranchState.PREPARED || state == BranchState.PRE_COMMITTED;
         }
+
+        /** Returns whether this branch of an aborted transaction has yet to confirm its rollback. */
+        public boolean awaitsRollback() {
+            return endpoint != null && (state == BranchState.WORKING || isInDoubt());
+        }
+
+        public Branch withState(BranchState next) {
+            return new Branch(participant, endpoint, fallbackEndpoint, next, vote, attempts, lastError);
+        }
     }
 
     /**
@@ -110,6 +230,40 @@ public record Transaction(
      */
     record DeliveryStatus(int attempts, @Nullable String lastError, boolean rolledBack) {
         static final DeliveryStatus NONE = new DeliveryStatus(0, null, false);
+    }
+
+    public Transaction withReason(AbortReason other) {
+        return new Transaction(
+                id,
+                state,
+                outcome,
+                other,
+                heuristics,
+                branches,
+                description,
+                term,
+                createdAt,
+                deadline,
+                decidedAt,
+                completedAt,
+                resolutions);
+    }
+
+    public Transaction withBranches(List<Branch> others) {
+        return new Transaction(
+                id,
+                state,
+                outcome,
+                reason,
+                heuristics,
+                others,
+                description,
+                term,
+                createdAt,
+                deadline,
+                decidedAt,
+                completedAt,
+                resolutions);
     }
 
     /** Returns this view without its branches and without any text that an application has supplied. */
@@ -135,7 +289,8 @@ public record Transaction(
             Description description,
             Map<String, DeliveryStatus> deliveryStatuses,
             long decidedAt,
-            long completedAt) {
+            long completedAt,
+            List<Resolution> resolutions) {
         State state = stateOf(role.phase(), role.outcome());
         List<Branch> branches = role.members().stream()
                 .map(m -> branch(m, stateOf(m, role), deliveryStatuses.get(m.participant())))
@@ -152,7 +307,8 @@ public record Transaction(
                 role.origin().createdAt(),
                 role.origin().deadline(),
                 decidedAt,
-                completedAt);
+                completedAt,
+                resolutions);
     }
 
     private static State stateOf(Phase phase, @Nullable Outcome outcome) {

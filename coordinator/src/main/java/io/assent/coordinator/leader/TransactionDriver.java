@@ -1,6 +1,5 @@
 package io.assent.coordinator.leader;
 
-import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorEvent;
@@ -34,7 +33,8 @@ final class TransactionDriver {
     private final AppendPipeline pipeline;
     private final Outbox outbox;
     private final ResponseWaiters waiters;
-    private final PendingResolutions resolutions;
+    private final NoteKeeper notes;
+    private final Resolutions resolutions;
     private final Protocols protocols;
     private final InlineCommits inlineCommits;
     private final PauseDriver pauses;
@@ -46,13 +46,14 @@ final class TransactionDriver {
             AppendPipeline pipeline,
             Outbox outbox,
             ResponseWaiters waiters,
-            PendingResolutions resolutions) {
+            NoteKeeper notes) {
         this.context = context;
         this.table = table;
         this.pipeline = pipeline;
         this.outbox = outbox;
         this.waiters = waiters;
-        this.resolutions = resolutions;
+        this.notes = notes;
+        resolutions = new Resolutions(context, table, pipeline, notes);
         inlineCommits = new InlineCommits(outbox);
         pauses = new PauseDriver(context, table, this, pipeline);
         protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, table, context, pipeline)));
@@ -60,6 +61,10 @@ final class TransactionDriver {
 
     InlineCommits inlineCommits() {
         return inlineCommits;
+    }
+
+    Resolutions resolutions() {
+        return resolutions;
     }
 
     PauseDriver pauses() {
@@ -83,6 +88,9 @@ final class TransactionDriver {
 
     /** Applies a request to its transaction, and responds either immediately or once the request has taken effect. */
     void accept(TransactionTable.Entry entry, Request.OfTransaction request) {
+        if (request instanceof Request.Resolve resolve && resolutions.rejectIfResolved(resolve)) {
+            return; // Another operator's resolution was deferred too.
+        }
         Step step = entry.role().on(request.event(), context.now());
         boolean isNew = request instanceof Request.Enlist
                 && step.next().members().size() > entry.role().members().size();
@@ -97,7 +105,7 @@ final class TransactionDriver {
             request.response().complete(LeaderResponse.Plain.TOO_MANY_BRANCHES);
         } else if (request instanceof Request.Resolve resolve && !step.append().isEmpty()) {
             outbox.withdraw(entry.role(), resolve.event().participant()::equals);
-            resolutions.await(step.append().getFirst(), resolve);
+            resolutions.await(entry, step.append().getFirst(), resolve);
             applyStep(entry, step); // No timeline events yet: the resolution is recorded once it is applied.
             pipeline.markAwaited();
         } else {
@@ -140,28 +148,6 @@ final class TransactionDriver {
         }
     }
 
-    /**
-     * Applies an operator's confirmation that a branch of an aborted transaction has rolled back. It needs no log record,
-     * because only this leader reports the branch.
-     *
-     * @return false if the request is another kind of resolution
-     */
-    boolean resolveRollback(Request.Resolve request) {
-        UnconfirmedAborts aborts = table.unconfirmedAborts();
-        TransactionTable.Entry entry = aborts.get(request.id());
-        Group.Resolution resolution = request.resolution();
-        if (entry == null
-                || resolution.outcome() != Outcome.ABORTED
-                || !aborts.confirm(entry, resolution.participant())) {
-            return false;
-        }
-        AuditLog.resolved(request);
-        PendingResolutions.addToTimeline(resolution, entry.timeline(), context.now());
-        context.settings().archive().add(entry.toView(), entry.timeline()::read);
-        request.response().complete(new LeaderResponse.Shown(entry.toView(), false));
-        return true;
-    }
-
     /** Applies an initiator's acknowledgement as the reply to the COMMIT that its branch is owed, if there is one. */
     void acknowledge(TransactionId id, String participant) {
         TransactionTable.Entry entry = table.get(id);
@@ -182,12 +168,47 @@ final class TransactionDriver {
         advance(entry, entry.role().on(new CoordinatorEvent.Replied(message, reply), context.now()));
     }
 
+    /** Applies a reply about a transaction that has left the table, and may still wait for a rollback. */
+    void onLateReply(Message message, Reply reply) {
+        TransactionTable.Entry confirmed = table.unconfirmedAborts().onReply(message, reply, context.now());
+        if (confirmed != null) {
+            notes.update(confirmed);
+        }
+    }
+
     /** Adopts a transaction that an earlier leader left open in the log. */
     TransactionTable.Entry adopt(OpenTransaction open) {
-        Origin origin = origin(open.id(), open.createdAt(), open.deadlineAt(context.now()));
-        return registerAdopted(
-                protocols.of(open.id().protocol()).adopt(open, origin),
-                open.phase().name());
+        long deadline = open.isTerminal() ? open.deadline() : open.deadlineAt(context.now());
+        Step step = protocols.of(open.id().protocol()).adopt(open, origin(open.id(), open.createdAt(), deadline));
+        TransactionTable.Entry entry = inherit(step.next());
+        if (open.phase() == OpenTransaction.Phase.ABORTED && entry.toView().hasUnknownCause()) {
+            // The role takes the change of leader for the reason.
+            entry.inherit(TransactionNote.of(notes.rows().complete(Transaction.of(open)), true));
+        }
+        return registerAdopted(entry, step, open.phase().name());
+    }
+
+    /** Creates the entry of another leader's transaction, with the details of its note. */
+    private TransactionTable.Entry inherit(CoordinatorRole role) {
+        TransactionTable.Entry entry = new TransactionTable.Entry(role, Transaction.Description.NONE, context.nanos());
+        NoteRows.Stored stored = notes.rows().find(role.id());
+        if (stored != null) {
+            entry.inherit(stored.note());
+            entry.setNote(stored);
+        }
+        return entry;
+    }
+
+    /** Continues to report and to abort the branches whose rollbacks an earlier leader was waiting for. */
+    void adoptUnconfirmedAborts() {
+        notes.rows().unconfirmed(context.settings().limits().openTransactions()).forEach(stored -> {
+            TransactionNote note = stored.note();
+            OpenTransaction open = context.log().state().open(note.id());
+            TransactionTable.Entry entry =
+                    inherit(UnconfirmedAborts.roleOf(note, open, origin(note.id(), note.createdAt(), note.deadline())));
+            table.addAborted(entry);
+            notes.update(entry);
+        });
     }
 
     /**
@@ -198,16 +219,16 @@ final class TransactionDriver {
         boolean admissible = !table.contains(id)
                 && table.size() < context.settings().limits().openTransactions();
         Step step = admissible ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;
-        return step == null ? null : registerAdopted(step, "UNKNOWN");
+        return step == null ? null : registerAdopted(inherit(step.next()), step, "UNKNOWN");
     }
 
     private Origin origin(TransactionId id, long createdAt, long deadline) {
         return new Origin(id, table.term(), context.settings().intent(), createdAt, deadline, null, null);
     }
 
-    private TransactionTable.Entry registerAdopted(Step step, String loggedPhase) {
+    private TransactionTable.Entry registerAdopted(TransactionTable.Entry entry, Step step, String loggedPhase) {
         TransactionId id = step.next().id();
-        TransactionTable.Entry entry = table.addAdopted(step.next(), context.nanos());
+        table.addAdopted(entry);
         entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, loggedPhase);
         advance(entry, step);
         context.settings().observer().adopted(entry.toView());
@@ -234,7 +255,12 @@ final class TransactionDriver {
         Phase before = entry.role().phase();
         CoordinatorRole next = step.next();
         entry.setRole(next, context.now());
-        step.append().forEach(pipeline::add);
+        if (!step.append().isEmpty()) {
+            notes.beforeAppend(entry);
+            step.append().forEach(pipeline::add);
+        } else if (!next.settled() || !table.contains(next.id())) {
+            notes.update(entry); // Otherwise the eviction does that.
+        }
         step.send().forEach(message -> inlineCommits.send(entry, message, context.now()));
         protocols.of(next.id().protocol()).sendRequests(next.id(), step.requests());
         if (next.phase() == Phase.DEPOSED) {
@@ -275,6 +301,10 @@ final class TransactionDriver {
         waiters.drop(entry);
         inlineCommits.end(entry.role().id());
         table.remove(entry);
+        if (table.unconfirmedAborts().get(entry.role().id()) != null) {
+            entry.markStuck();
+        }
+        notes.update(entry);
         if (entry.role().outcome() != null && !entry.isUnusedLease()) {
             Transaction ended = entry.toView();
             context.settings().observer().ended(ended);

@@ -65,6 +65,10 @@ final class TransactionTable implements LeaderTable {
         private boolean unusedLease;
         private Set<String> proven = Set.of();
         private final CompactTimeline timeline = new CompactTimeline();
+        private volatile List<Transaction.Resolution> resolutions = List.of();
+        private volatile @Nullable TransactionNote inherited;
+        private NoteRows.@Nullable Stored note;
+        private boolean stuck;
 
         Entry(CoordinatorRole role, Transaction.Description description, long nanos) {
             this.role = role;
@@ -113,8 +117,57 @@ final class TransactionTable implements LeaderTable {
             return logged != 0 ? logged : abortedAt;
         }
 
+        /** Returns the time by which searches order the transaction. */
+        long bornAt() {
+            if (inherited == null) {
+                return ListedTransaction.bornAt(role.origin().createdAt(), decidedAt());
+            }
+            Transaction view = toView();
+            return ListedTransaction.bornAt(view.createdAt(), view.decidedAt());
+        }
+
         Transaction toView() {
-            return Transaction.of(role, description, deliveryStatuses, decidedAt(), completedAt);
+            Transaction view =
+                    Transaction.of(role, description, deliveryStatuses, decidedAt(), completedAt, resolutions);
+            TransactionNote earlier = inherited;
+            return earlier == null ? view : earlier.addTo(view);
+        }
+
+        /** Takes over the details that an earlier leader has stored. */
+        void inherit(TransactionNote earlier) {
+            inherited = earlier;
+            resolutions = earlier.resolutions();
+            stuck = true;
+        }
+
+        /** Returns the note as it will be once the records in flight are applied, or null. */
+        NoteRows.@Nullable Stored note() {
+            return note;
+        }
+
+        void setNote(NoteRows.@Nullable Stored next) {
+            note = next;
+        }
+
+        boolean isStuck() {
+            return stuck;
+        }
+
+        void markStuck() {
+            stuck = true;
+        }
+
+        List<Transaction.Resolution> resolutions() {
+            return resolutions;
+        }
+
+        /** Records an operator's resolution in place of any earlier one of the same branch. */
+        void addResolution(Transaction.Resolution resolution) {
+            resolutions = Stream.concat(
+                            resolutions.stream()
+                                    .filter(each -> !each.participant().equals(resolution.participant())),
+                            Stream.of(resolution))
+                    .toList();
         }
 
         /** Returns the events that this leader has recorded for the transaction. */
@@ -334,18 +387,24 @@ final class TransactionTable implements LeaderTable {
     }
 
     /** Adds a transaction that this leader adopted. */
-    Entry addAdopted(CoordinatorRole role, long nanos) {
-        Entry entry = new Entry(role, Transaction.Description.NONE, nanos);
-        entries.put(role.id(), entry);
-        return entry;
+    void addAdopted(Entry entry) {
+        entries.put(entry.role().id(), entry);
+    }
+
+    /** Caches an aborted transaction that is not in the table, and reports its unconfirmed rollbacks. */
+    void addAborted(Entry entry) {
+        // The recovery of a Paxos Commit transaction creates a second entry, which would hide the reported one.
+        if (unconfirmedAborts.get(entry.role().id()) == null) {
+            recentAborted.add(entry);
+            unconfirmedAborts.add(entry);
+        }
     }
 
     /** Removes a transaction from the table (L7). If it has an outcome, it moves to the cache of recent ones. */
     void remove(Entry entry) {
         Outcome outcome = entry.role().outcome();
         if (outcome == Outcome.ABORTED && !entry.isUnusedLease()) {
-            recentAborted.add(entry);
-            unconfirmedAborts.add(entry);
+            addAborted(entry);
         } else if (outcome == Outcome.COMMITTED) {
             recentCommitted.add(entry);
         }

@@ -3,14 +3,21 @@ package io.assent.coordinator.leader;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import io.assent.protocol.coordinator.Acknowledgements;
 import io.assent.protocol.coordinator.CoordinatorRole;
+import io.assent.protocol.coordinator.Origin;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
+import io.assent.protocol.state.HeuristicOutcome;
+import io.assent.protocol.state.OpenTransaction;
+import io.assent.protocol.twophase.TwoPhaseCoordinator;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,7 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Holds the aborted transactions that have left a leader's table although a branch has not acknowledged ABORT. Such a
  * branch may be prepared, and then keeps its locks. It is reported to operators, and is sent ABORT until it replies or
- * an operator resolves it. No outcome depends on this class, and its contents end with the leader's term.
+ * an operator resolves it. No outcome depends on this class. A new leader fills it from the
+ * {@linkplain TransactionNote notes}.
  *
  * <p>At a limit, the oldest transactions are kept, because they were in progress when the participant vanished.
  *
@@ -59,6 +67,29 @@ final class UnconfirmedAborts {
         }
     }
 
+    /**
+     * Returns the role of an earlier leader's aborted transaction. It only holds the branches, and so fits any protocol.
+     *
+     * @param open the transaction's replicated state if it has an unresolved heuristic outcome, otherwise null
+     */
+    static CoordinatorRole roleOf(TransactionNote note, @Nullable OpenTransaction open, Origin origin) {
+        TransactionNote.Abort abort = Objects.requireNonNull(note.abort());
+        List<HeuristicOutcome> heuristics = open == null ? List.of() : open.heuristics();
+        List<Member> members = abort.branches().stream()
+                .map(branch -> Member.of(branch.participant(), Objects.requireNonNullElse(branch.endpoint(), ""))
+                        .withFallback(branch.fallbackEndpoint())
+                        .withVote(branch.vote()))
+                .toList();
+        List<String> ended = Stream.concat(
+                        abort.branches().stream()
+                                .filter(branch -> !branch.awaitsRollback())
+                                .map(Transaction.Branch::participant),
+                        heuristics.stream().map(HeuristicOutcome::participant))
+                .toList();
+        return TwoPhaseCoordinator.aborted(
+                origin, members, abort.reason(), new Acknowledgements(ended, heuristics, heuristics.size()));
+    }
+
     private static List<Member> unconfirmed(TransactionTable.Entry entry) {
         CoordinatorRole role = entry.role();
         return role.members().stream()
@@ -94,20 +125,23 @@ final class UnconfirmedAborts {
         }
     }
 
-    /** Processes a reply for a transaction that is no longer in the table. */
-    void onReply(Message message, Reply reply, long now) {
+    /** Processes a reply for a transaction that is no longer in the table, and returns its entry if that has changed. */
+    TransactionTable.@Nullable Entry onReply(Message message, Reply reply, long now) {
         TransactionTable.Entry entry = entries.get(message.transaction());
-        if (entry == null || !(message instanceof Message.Abort)) {
-            return;
-        }
         // A heuristic outcome is no confirmation. ContradictionRecorder ends the wait when it logs the outcome.
-        if (!(reply instanceof Reply.Heuristic) && message.acceptsReply(reply) && confirm(entry, message.branch())) {
-            entry.recordAttempt(message.branch(), null);
-            entry.timeline().add(now, Timeline.Type.ACKNOWLEDGED, message.branch(), null);
+        if (entry == null
+                || !(message instanceof Message.Abort)
+                || reply instanceof Reply.Heuristic
+                || !message.acceptsReply(reply)
+                || !confirm(entry, message.branch())) {
+            return null;
         }
+        entry.recordAttempt(message.branch(), null);
+        entry.timeline().add(now, Timeline.Type.ACKNOWLEDGED, message.branch(), null);
+        return entry;
     }
 
-    /** Records that a branch of one of these transactions has rolled back. Returns false if it was not unconfirmed. */
+    /** Records that a branch of an aborted transaction has rolled back. Returns false if it was not unconfirmed. */
     boolean confirm(TransactionTable.Entry entry, String participant) {
         List<Member> members = unconfirmed(entry);
         Member member =
@@ -116,6 +150,9 @@ final class UnconfirmedAborts {
             return false;
         }
         entry.markRolledBack(participant);
+        if (!entries.containsKey(entry.role().id())) {
+            return true;
+        }
         countByEndpoint.computeIfPresent(member.endpoint(), (endpoint, count) -> count == 1 ? null : count - 1);
         if (members.size() == 1) {
             entries.remove(entry.role().id());

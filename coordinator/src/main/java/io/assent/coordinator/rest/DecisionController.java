@@ -79,7 +79,7 @@ final class DecisionController {
         List<CommitMember> members = branches.readCommitBranches(body.getBranches(), errors);
         errors.throwIfAny();
         return call(
-                new Decision(transaction, Outcome.COMMITTED, members, path, UnaryOperator.identity(), false),
+                new Decision(transaction, Outcome.COMMITTED, members, path, UnaryOperator.identity(), null),
                 wait,
                 group -> group.commit(transaction, members, await == null ? Group.Await.COMPLETION : await, inline));
     }
@@ -118,7 +118,7 @@ final class DecisionController {
         UnaryOperator<Transaction> visible =
                 caller.is(Role.INITIATOR) ? UnaryOperator.identity() : Transaction::withoutDetails;
         return call(
-                new Decision(transaction, Outcome.ABORTED, null, path, visible, false),
+                new Decision(transaction, Outcome.ABORTED, null, path, visible, null),
                 limits.waitDefault(),
                 group -> group.abort(transaction, reason, named));
     }
@@ -142,7 +142,7 @@ final class DecisionController {
                 AbortReason.Code.OPERATOR,
                 null,
                 "Aborted by " + by + (explanation.isBlank() ? "" : ": " + explanation));
-        Decision decision = new Decision(transaction, Outcome.ABORTED, null, path, UnaryOperator.identity(), true);
+        Decision decision = new Decision(transaction, Outcome.ABORTED, null, path, UnaryOperator.identity(), reason);
         return call(decision, limits.waitDefault(), group -> {
             AuditLog.abortRequested(transaction, by, explanation, caller.description());
             return group.abort(transaction, reason, List.of());
@@ -154,7 +154,7 @@ final class DecisionController {
      *
      * @param members the branches that a commit must consist of, or {@code null}
      * @param visible returns the part of the transaction that the caller may see
-     * @param ofOperator whether an operator requests the abort
+     * @param ofOperator the reason if an operator requests the abort, otherwise {@code null}
      */
     private record Decision(
             TransactionId id,
@@ -162,7 +162,7 @@ final class DecisionController {
             @Nullable List<CommitMember> members,
             String path,
             UnaryOperator<Transaction> visible,
-            boolean ofOperator) {}
+            @Nullable AbortReason ofOperator) {}
 
     private LeaderCall call(
             Decision decision, Duration maxWait, Function<Group, CompletableFuture<LeaderResponse>> submission) {
@@ -199,8 +199,9 @@ final class DecisionController {
     }
 
     private Optional<ResponseEntity<?>> fromResult(Optional<LeaderResponse> result, Decision decision, Group group) {
-        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome = shown -> decision.ofOperator()
-                ? responses.fromOperatorAbort(shown.transaction(), group, decision.path())
+        AbortReason ofOperator = decision.ofOperator();
+        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome = shown -> ofOperator != null
+                ? responses.fromOperatorAbort(ofOperator, shown.transaction(), group, decision.path())
                 : responses.fromOutcome(
                         decision.requested(), decision.visible().apply(shown.transaction()), group, decision.path());
         return result.flatMap(known -> responses.fromResult(known, decision.id(), group, decision.path(), outcome));

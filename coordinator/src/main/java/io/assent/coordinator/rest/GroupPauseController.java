@@ -126,11 +126,9 @@ final class GroupPauseController {
         return switch (result) {
             case LeaderResponse.Paused paused ->
                 Optional.of(ResponseEntity.ok(new Ticket(paused.ticket(), paused.millisLeft())));
-            case LeaderResponse.NotPaused(PauseRefusal refusal) ->
-                throw refusal == null
-                        ? broken("The pause of group " + group.number()
-                                + " has reached its limit, has lost its leader, or was already ended")
-                        : refused(group.number(), describe(refusal));
+            case LeaderResponse.NotPaused(PauseRefusal refusal) -> throw refused(group.number(), describe(refusal));
+            case LeaderResponse.BrokenPause cause ->
+                throw broken("The pause of group " + group.number() + " " + describe(cause));
             case LeaderResponse.Plain plain -> responses.fromPlainResult(plain, null, group, request.target());
             default -> throw new IllegalStateException("Unexpected response to a pause: " + result);
         };
@@ -146,6 +144,14 @@ final class GroupPauseController {
                 "its leader has not yet settled the PAXOS_COMMIT transactions of earlier leaders. That needs a"
                         + " majority of their acceptors. Retry later";
             case PauseRefusal.Plain.STEPPING_DOWN -> "its leader is stepping down. Retry";
+        };
+    }
+
+    private static String describe(LeaderResponse.BrokenPause cause) {
+        return switch (cause) {
+            case LIMIT_REACHED -> "has reached its limit";
+            case ALREADY_ENDED -> "was already ended";
+            case LEADER_REPLACED -> "has lost its leader";
         };
     }
 

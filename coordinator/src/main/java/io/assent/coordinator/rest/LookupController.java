@@ -77,7 +77,8 @@ final class LookupController {
         for (BranchQuery query : queries) {
             Optional<TransactionId> id = parse(query.transaction());
             Status known = id.isPresent() ? provenLocally(id.get(), query.branch()) : Status.PENDING;
-            outcomes.put(query, query.withOutcome(known));
+            outcomes.put(
+                    query, known == Status.COMMITTED ? ofCommitted(id.orElseThrow(), query) : query.withOutcome(known));
             if (id.isPresent() && known == Status.PENDING) {
                 open.computeIfAbsent(id.get().group(), any -> new ArrayList<>()).add(query);
             }
@@ -156,6 +157,15 @@ final class LookupController {
             group.get().settle(id);
         }
         return status;
+    }
+
+    /** Keeps a resolved branch waiting, because the operator may already have applied its work manually (rule L17). */
+    private LookupAnswer.Item ofCommitted(TransactionId id, BranchQuery query) {
+        return groups.founded(id.group())
+                .flatMap(group -> group.resolutionOf(id, query.branch()))
+                .map(resolution -> new LookupAnswer.Item(
+                        query.transaction(), query.branch(), Status.EXPIRED.name(), Views.of(resolution)))
+                .orElseGet(() -> query.withOutcome(Status.COMMITTED));
     }
 
     /** Returns empty unless another node responds, with exactly the queried branches. */

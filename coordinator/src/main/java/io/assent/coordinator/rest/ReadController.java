@@ -9,7 +9,6 @@ import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.NoLeaderException;
 import io.assent.coordinator.routing.Problem;
-import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
@@ -46,20 +45,24 @@ final class ReadController {
     private final BoundedWait wait;
     private final ReadProperties properties;
     private final TransactionResponses responses;
+    private final AbortCauseLookup causes;
 
+    // Justification for ParameterNumber: a read combines the replica, the leader and the histories.
     ReadController(
             TransactionIds ids,
             HostedGroups groups,
             LeaderRouting routing,
             BoundedWait wait,
             ReadProperties properties,
-            TransactionResponses responses) {
+            TransactionResponses responses,
+            AbortCauseLookup causes) {
         this.ids = ids;
         this.groups = groups;
         this.routing = routing;
         this.wait = wait;
         this.properties = properties;
         this.responses = responses;
+        this.causes = causes;
     }
 
     /** A read of a group that this node hosts. */
@@ -97,8 +100,8 @@ final class ReadController {
             case COMMITTED, ABORTED -> {
                 Transaction known = read.group().show(read.id(), outcome);
                 Optional<ResponseEntity<?>> fromLeader =
-                        complete && isIncomplete(known) ? queryLeader(read) : Optional.empty();
-                yield fromLeader.or(() -> Optional.of(show(read, HttpStatus.OK, Views.of(known))));
+                        complete && leaderMayKnowMore(known, read) ? queryLeader(read) : Optional.empty();
+                yield fromLeader.or(() -> Optional.of(show(read, HttpStatus.OK, viewOf(known, read))));
             }
             case EXPIRED ->
                 responses.fromPlainResult(LeaderResponse.Plain.EXPIRED, read.id(), read.group(), read.path());
@@ -108,10 +111,23 @@ final class ReadController {
         };
     }
 
-    /** Returns whether the leader may know more: which branches have acknowledged, or why the transaction aborted. */
-    private static boolean isIncomplete(Transaction transaction) {
+    /** The leader knows which branches have acknowledged, and why a transaction of its own term aborted. */
+    private static boolean leaderMayKnowMore(Transaction transaction, Read read) {
         return transaction.state() == Transaction.State.COMMITTING
-                || (transaction.outcome() == Outcome.ABORTED && transaction.reason() == null);
+                || (transaction.hasUnknownCause() && !isOfEarlierTerm(read));
+    }
+
+    private static boolean isOfEarlierTerm(Read read) {
+        return read.id().birthTerm() < read.group().state().lastTerm();
+    }
+
+    private TransactionView viewOf(Transaction decided, Read read) {
+        if (!decided.hasUnknownCause()) {
+            return Views.of(decided);
+        }
+        boolean asksOthers = read.options().level() != ReadOptions.Level.LOCAL
+                && (isOfEarlierTerm(read) || !read.group().isLedHere());
+        return asksOthers ? causes.onAnyNode(decided, read.request()) : causes.onThisNode(decided);
     }
 
     /** Returns the response of a remote leader, or empty if there is none or the consistency level is {@code LOCAL}. */

@@ -2,6 +2,7 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderResponse;
+import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.security.Caller;
@@ -9,6 +10,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.ResolutionRequest;
+import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.wire.ApiPaths;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
@@ -17,12 +19,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Handles {@code POST /v1/transactions/{id}/resolution}, with which an operator resolves a stuck branch. */
+/** Handles {@code /v1/transactions/{id}/resolution}, with which an operator resolves a stuck branch. */
 @RestController
 final class ResolutionController {
 
@@ -64,15 +67,43 @@ final class ResolutionController {
 
     private Optional<ResponseEntity<?>> resolve(
             TransactionId transaction, Group.Resolution resolution, Group group, String path) {
-        Optional<ConfirmationView> pending = twoPersonRule.findOrRecordPending(transaction, resolution);
-        if (pending.isPresent()) {
-            return pending.map(ResponseEntity.accepted()::body);
+        Optional<LeaderResponse> result = earlierResult(transaction, resolution, group);
+        if (result.isEmpty()) {
+            Optional<ConfirmationView> pending = twoPersonRule.findOrRecordPending(transaction, resolution);
+            if (pending.isPresent()) {
+                return pending.map(ResponseEntity.accepted()::body);
+            }
+            result = LeaderResponse.await(
+                    group.resolve(transaction, twoPersonRule.withFirstOperator(transaction, resolution)),
+                    limits.waitDefault());
         }
-        return LeaderResponse.await(group.resolve(transaction, resolution), limits.waitDefault())
-                .flatMap(result -> responses.fromResult(result, transaction, group, path, shown -> {
-                    twoPersonRule.remove(transaction, resolution);
-                    return responses.ok(HttpStatus.OK, Views.of(shown.transaction()), group);
-                }));
+        return result.flatMap(known -> responses.fromResult(known, transaction, group, path, shown -> {
+            twoPersonRule.remove(transaction, resolution);
+            return responses.ok(HttpStatus.OK, Views.of(shown.transaction()), group);
+        }));
+    }
+
+    /** Answers a request about a resolved branch, which must not wait for a second operator. */
+    private static Optional<LeaderResponse> earlierResult(TransactionId id, Group.Resolution resolution, Group group) {
+        Optional<Transaction.Resolution> stored = group.resolutionOf(id, resolution.participant());
+        Transaction view = group.show(id);
+        OpenTransaction open = group.state().open(id);
+        if (view == null || (open != null && open.waitsFor(resolution.participant()))) {
+            return Optional.empty();
+        }
+        return stored.map(earlier -> earlier.isRepeatedBy(resolution)
+                ? new LeaderResponse.Shown(view, false)
+                : new LeaderResponse.AlreadyResolved(earlier, view));
+    }
+
+    @GetMapping(ApiPaths.TRANSACTION_RESOLUTION)
+    ResponseEntity<?> pending(@PathVariable String id, HttpServletRequest request) {
+        TransactionId transaction = ids.read(id);
+        return routing.atLeader(
+                transaction.group(),
+                IncomingRequest.of(request),
+                Duration.ZERO,
+                _ -> Optional.of(ResponseEntity.ok(twoPersonRule.pendingOf(transaction))));
     }
 
     private Group.Resolution read(ResolutionRequest given, Caller caller) {
@@ -83,7 +114,7 @@ final class ResolutionController {
         String by = errors.operator(given.by(), caller, limits.initiator());
         String reason = required(given.reason(), limits.message(), "reason", errors);
         errors.throwIfAny();
-        return new Group.Resolution(branch, Objects.requireNonNull(outcome), by, reason, caller.description());
+        return new Group.Resolution(branch, Objects.requireNonNull(outcome), by, reason, caller.description(), null);
     }
 
     private static String required(@Nullable String text, int maxLength, String field, FieldErrors errors) {

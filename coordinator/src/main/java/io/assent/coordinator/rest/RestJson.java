@@ -8,10 +8,13 @@ import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.CommitRequest;
 import io.assent.protocol.api.EventView;
+import io.assent.protocol.api.FoundTransactionView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.LiveEventView;
+import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.ReasonView;
+import io.assent.protocol.api.ResolutionView;
 import io.assent.protocol.api.TransactionView;
 import io.assent.protocol.message.VotesAnswerForm;
 import java.util.List;
@@ -46,6 +49,12 @@ class RestJson {
     /** A mix-in for types whose optional fields are omitted rather than written as {@code null}. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     private interface AbsentWhenNull {}
+
+    /** A mix-in that omits the field which few transactions have. */
+    interface AbsentResolutions {
+        @JsonInclude(JsonInclude.Include.NON_NULL)
+        List<ResolutionView> resolutions();
+    }
 
     /** A mix-in that accepts numbers and booleans as label values. */
     interface ScalarLabels {
@@ -96,6 +105,10 @@ class RestJson {
                                 .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
                 .addMixIn(BeginRequest.class, ScalarLabels.class)
+                .addMixIn(TransactionView.class, AbsentResolutions.class)
+                .addMixIn(FoundTransactionView.class, AbsentResolutions.class)
+                .addMixIn(ResolutionView.class, AbsentWhenNull.class)
+                .addMixIn(LookupAnswer.Item.class, AbsentWhenNull.class)
                 .addMixIn(ProblemView.class, AbsentWhenNull.class)
                 .addMixIn(ReasonView.class, AbsentWhenNull.class)
                 .addMixIn(HeuristicView.class, AbsentWhenNull.class)

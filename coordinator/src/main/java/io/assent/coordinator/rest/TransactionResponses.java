@@ -90,10 +90,13 @@ final class TransactionResponses {
             case LeaderResponse.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
             case LeaderResponse.Rejected(var rejection, var transaction) ->
                 Optional.of(problem(problemOf(rejection, transaction).about(transaction.id()), group, path));
+            case LeaderResponse.AlreadyResolved(var earlier, var transaction) ->
+                Optional.of(problem(alreadyResolved(earlier, transaction), group, path));
             case LeaderResponse.KeyAtHome home -> Optional.of(redirect(home.group(), path));
             case LeaderResponse.Shortage shortage -> Optional.of(problem(problemOf(shortage), group, path));
             case LeaderResponse.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
             case LeaderResponse.Paused paused -> throw new IllegalStateException("Unexpected result of a pause");
+            case LeaderResponse.BrokenPause broken -> throw new IllegalStateException("Unexpected result of a pause");
             case LeaderResponse.NotPaused refused -> throw new IllegalStateException("Unexpected result of a pause");
         };
     }
@@ -217,6 +220,17 @@ final class TransactionResponses {
         };
     }
 
+    private static Problem alreadyResolved(Transaction.Resolution earlier, Transaction transaction) {
+        return Problem.of(
+                        ProblemType.NOTHING_TO_RESOLVE,
+                        "The branch of " + earlier.participant() + " was already resolved as " + earlier.outcome()
+                                + " by " + earlier.authors() + " at " + Views.instant(earlier.at()) + " (\""
+                                + earlier.reason() + "\"), so nothing was changed. Check that its data has been"
+                                + " corrected only once.")
+                .with(Views.of(transaction))
+                .about(transaction.id());
+    }
+
     /** A called service passes only the detail on to its caller, so the detail repeats the abort reason. */
     private static String causeOf(Transaction transaction) {
         AbortReason reason = transaction.reason();
@@ -227,17 +241,25 @@ final class TransactionResponses {
     }
 
     /** Refuses a transaction that has aborted for another reason, so that an operator does not take that for their doing. */
-    ResponseEntity<?> fromOperatorAbort(Transaction transaction, Group group, String path) {
-        AbortReason reason = transaction.reason();
-        if (transaction.outcome() != Outcome.ABORTED
-                || (reason != null && reason.code() == AbortReason.Code.OPERATOR)) {
+    ResponseEntity<?> fromOperatorAbort(AbortReason own, Transaction transaction, Group group, String path) {
+        AbortReason reason = transaction.hasUnknownCause() ? null : transaction.reason();
+        if (transaction.outcome() != Outcome.ABORTED || own.equals(reason)) {
             return fromOutcome(Outcome.ABORTED, transaction, group, path);
         }
+        String cause = reason == null ? "" : causeOf(transaction);
         Problem decided = Problem.of(
                 ProblemType.TRANSACTION_ABORTED,
-                "The transaction has already aborted" + causeOf(transaction) + ". If a branch still holds locks,"
-                        + " complete it with \"assent prepared-branches\".");
-        return problem(decided.because(Views.reasonOf(transaction)).about(transaction.id()), group, path);
+                "The transaction has already aborted"
+                        + (reason != null && reason.code() == AbortReason.Code.OPERATOR
+                                ? " (\"" + reason.message() + "\")"
+                                : cause)
+                        + ", so nothing was changed. If a branch still holds locks, complete it with \"assent"
+                        + " prepared-branches\".");
+        return problem(
+                decided.because(reason == null ? null : Views.reasonOf(transaction))
+                        .about(transaction.id()),
+                group,
+                path);
     }
 
     /** Creates the response to a commit or abort request. Status 202 always means that the outcome is not yet known. */

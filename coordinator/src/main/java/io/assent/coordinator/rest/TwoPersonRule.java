@@ -4,13 +4,17 @@ import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.security.SecurityProperties;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ConfirmationView;
+import io.assent.protocol.api.PendingResolutionsView;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -26,14 +30,17 @@ public final class TwoPersonRule {
 
     private static final Duration CONFIRMATION_WINDOW = Duration.ofMinutes(10);
 
-    /** The limit on pending confirmations, beyond which the oldest is evicted. It is far above normal use. */
-    private static final int MAX_PENDING = 1_000;
+    /** The limit on pending confirmations, beyond which the oldest is evicted. Retiring a service can need thousands. */
+    private static final int MAX_PENDING = 10_000;
 
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     private final boolean required;
     private final InstantSource clock;
-    private final Map<String, ConfirmationView> pending = new LinkedHashMap<>();
+    private final SequencedMap<String, Pending> pending = new LinkedHashMap<>();
+
+    /** The first submission of an action. Only that of a branch has a resolution. */
+    private record Pending(String by, Instant confirmBefore, Group.@Nullable Resolution resolution) {}
 
     @Autowired
     TwoPersonRule(SecurityProperties properties) {
@@ -46,8 +53,11 @@ public final class TwoPersonRule {
     }
 
     private static String subject(TransactionId transaction, Group.Resolution resolution) {
-        return "transaction=" + transaction + " branch=" + resolution.participant() + " outcome="
-                + resolution.outcome();
+        return prefixOf(transaction) + "branch=" + resolution.participant() + " outcome=" + resolution.outcome();
+    }
+
+    private static String prefixOf(TransactionId transaction) {
+        return "transaction=" + transaction + " ";
     }
 
     /**
@@ -68,7 +78,7 @@ public final class TwoPersonRule {
      * now.
      */
     Optional<ConfirmationView> findOrRecordPending(TransactionId transaction, Group.Resolution resolution) {
-        return findOrRecordPending("Branch resolution", subject(transaction, resolution), resolution.operator());
+        return findOrRecord("Branch resolution", subject(transaction, resolution), resolution.operator(), resolution);
     }
 
     /**
@@ -77,24 +87,66 @@ public final class TwoPersonRule {
      * @param action the kind of action, for the audit log
      * @param subject identifies the action, as key-value pairs for the audit log
      */
-    public synchronized Optional<ConfirmationView> findOrRecordPending(String action, String subject, String operator) {
+    public Optional<ConfirmationView> findOrRecordPending(String action, String subject, String operator) {
+        return findOrRecord(action, subject, operator, null);
+    }
+
+    private synchronized Optional<ConfirmationView> findOrRecord(
+            String action, String subject, String operator, Group.@Nullable Resolution resolution) {
         if (!required) {
             return Optional.empty();
         }
-        Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
-        pending.values().removeIf(first -> !Instant.parse(first.confirmBefore()).isAfter(now));
-        ConfirmationView first = pending.get(subject);
+        Instant now = expire();
+        Pending first = pending.get(subject);
         if (first != null && !first.by().equals(operator)) {
             return Optional.empty();
         }
         if (first == null) {
-            first = new ConfirmationView(operator, now.plus(CONFIRMATION_WINDOW).toString());
+            first = new Pending(operator, now.plus(CONFIRMATION_WINDOW), resolution);
             pending.put(subject, first);
             if (pending.size() > MAX_PENDING) {
-                pending.remove(pending.keySet().iterator().next());
+                pending.pollFirstEntry();
             }
             AUDIT.info("{} awaits confirmation by a second operator: {} by=\"{}\"", action, subject, operator);
         }
-        return Optional.of(first);
+        return Optional.of(
+                new ConfirmationView(first.by(), first.confirmBefore().toString()));
+    }
+
+    /** Removes the expired confirmations, and returns the current time. */
+    private Instant expire() {
+        Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+        pending.values().removeIf(first -> !first.confirmBefore().isAfter(now));
+        return now;
+    }
+
+    /** Returns a confirmed resolution with the name of its first operator. */
+    synchronized Group.Resolution withFirstOperator(TransactionId transaction, Group.Resolution resolution) {
+        Pending first = pending.get(subject(transaction, resolution));
+        return new Group.Resolution(
+                resolution.participant(),
+                resolution.outcome(),
+                resolution.operator(),
+                resolution.reason(),
+                resolution.caller(),
+                first == null ? null : first.by());
+    }
+
+    synchronized PendingResolutionsView pendingOf(TransactionId transaction) {
+        expire();
+        String prefix = prefixOf(transaction);
+        List<PendingResolutionsView.Entry> entries = new ArrayList<>();
+        pending.forEach((subject, first) -> {
+            Group.Resolution resolution = first.resolution();
+            if (resolution != null && subject.startsWith(prefix)) {
+                entries.add(new PendingResolutionsView.Entry(
+                        resolution.participant(),
+                        resolution.outcome().name(),
+                        first.by(),
+                        resolution.reason(),
+                        first.confirmBefore().toString()));
+            }
+        });
+        return new PendingResolutionsView(entries);
     }
 }

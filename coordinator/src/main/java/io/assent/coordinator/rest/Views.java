@@ -9,6 +9,7 @@ import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.ReasonView;
+import io.assent.protocol.api.ResolutionView;
 import io.assent.protocol.api.TransactionView;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -54,7 +55,20 @@ public final class Views {
                 transaction.term(),
                 instant(transaction.createdAt()),
                 instant(transaction.decidedAt()),
-                instant(transaction.completedAt()));
+                instant(transaction.completedAt()),
+                transaction.resolutions().isEmpty()
+                        ? null
+                        : transaction.resolutions().stream().map(Views::of).toList());
+    }
+
+    static ResolutionView of(Transaction.Resolution resolution) {
+        return new ResolutionView(
+                resolution.participant(),
+                resolution.outcome().name(),
+                resolution.operator(),
+                resolution.requestedBy(),
+                resolution.reason(),
+                INSTANT.format(Instant.ofEpochMilli(resolution.at())));
     }
 
     /** Serializes a view to JSON, for responses that bypass the message converters. */

@@ -117,8 +117,7 @@ final class AttentionRules {
                         .toList();
             case ROLLBACKS ->
                 situation.transaction().branches().stream()
-                        .filter(branch ->
-                                branch.endpoint() != null && branch.state() != Transaction.BranchState.ABORTED)
+                        .filter(Branch::awaitsRollback)
                         .toList();
             case NOBODY, LOG, ACCEPTORS, LEADER -> List.of();
         };

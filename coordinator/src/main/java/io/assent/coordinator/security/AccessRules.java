@@ -60,6 +60,7 @@ public final class AccessRules {
             rule(GET, ApiPaths.TRANSACTIONS, OPERATOR, VIEWER),
             rule(GET, ApiPaths.EVENTS, OPERATOR, VIEWER),
             rule(POST, ApiPaths.TRANSACTION_RESOLUTION, OPERATOR),
+            rule(GET, ApiPaths.TRANSACTION_RESOLUTION, OPERATOR, VIEWER),
             rule(GET, ApiPaths.SAGAS, OPERATOR, VIEWER),
             rule(GET, ApiPaths.SAGA, OPERATOR, VIEWER),
             rule(POST, ApiPaths.SAGA + "/*", OPERATOR),

@@ -212,7 +212,7 @@ final class LeaderFixture {
     CompletableFuture<LeaderResponse> resolve(TransactionId id, String participant, Outcome outcome) {
         return submit(new Request.Resolve(
                 id,
-                new Group.Resolution(participant, outcome, "anna", "seen\nin \"db\"", "anna"),
+                new Group.Resolution(participant, outcome, "anna", "seen\nin \"db\"", "anna", null),
                 new CompletableFuture<>()));
     }
 

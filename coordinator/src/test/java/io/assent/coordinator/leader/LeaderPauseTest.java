@@ -31,7 +31,7 @@ class LeaderPauseTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(1);
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
-    private static final LeaderResponse BROKEN = new LeaderResponse.NotPaused(null);
+    private static final LeaderResponse BROKEN = LeaderResponse.BrokenPause.LEADER_REPLACED;
 
     private final LeaderFixture fixture = LeaderFixture.founded();
 
@@ -267,7 +267,7 @@ class LeaderPauseTest {
         fixture.runFor(LIMIT);
 
         assertThat(stateOf(id)).isEqualTo(Transaction.State.COMMITTING);
-        assertThat(end(1)).isCompletedWithValue(BROKEN);
+        assertThat(end(1)).isCompletedWithValue(LeaderResponse.BrokenPause.LIMIT_REACHED);
         assertThat(fixture.pauses).containsExactly("EXPIRED 1000");
     }
 

@@ -92,10 +92,10 @@ class LeaderShortageTest {
         TransactionTable table = new TransactionTable(1, LeaderFixture.LIMITS);
         table.addToBacklog(LeaderFixture.ENDPOINT, id);
 
-        table.remove(table.addAdopted(role, 0));
+        table.remove(new TransactionTable.Entry(role, Transaction.Description.NONE, 0));
 
         // The backlog skips IDs that are not in the table, so add the transaction again to see a leftover.
-        table.addAdopted(role, 0);
+        table.addAdopted(new TransactionTable.Entry(role, Transaction.Description.NONE, 0));
         assertThat(table.takeBacklog(LeaderFixture.ENDPOINT, 1)).isEmpty();
     }
 

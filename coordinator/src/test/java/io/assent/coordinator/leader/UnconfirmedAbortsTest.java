@@ -34,6 +34,13 @@ class UnconfirmedAbortsTest {
         return id;
     }
 
+    private void resolveAsAborted(TransactionId id, String participant) {
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, participant, Outcome.ABORTED);
+        assertThat(response).isNotDone();
+        fixture.applyAll();
+        transactionOf(response);
+    }
+
     private List<TransactionId> reportedLater() {
         fixture.takeSentMessages();
         fixture.runFor(Duration.ofSeconds(30));
@@ -67,11 +74,11 @@ class UnconfirmedAbortsTest {
         TransactionId id = abort(Protocol.TWO_PHASE, member("a"), member("b"));
         assertThat(reportedLater()).containsExactly(id);
 
-        transactionOf(fixture.resolve(id, "a", Outcome.ABORTED));
+        resolveAsAborted(id, "a");
         assertThat(fixture.resolve(id, "b", Outcome.COMMITTED).join()).isInstanceOf(LeaderResponse.Rejected.class);
         assertThat(reportedLater()).containsExactly(id);
 
-        transactionOf(fixture.resolve(id, "b", Outcome.ABORTED));
+        resolveAsAborted(id, "b");
         assertThat(reportedLater()).isEmpty();
         assertThat(fixture.reader().timeline(id).events().getLast().detail()).startsWith("ABORTED by anna");
     }

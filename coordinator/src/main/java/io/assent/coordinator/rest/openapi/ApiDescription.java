@@ -8,6 +8,7 @@ import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.EventsView;
 import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.LiveEventView;
+import io.assent.protocol.api.PendingResolutionsView;
 import io.assent.protocol.api.PlanView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ResumptionsView;
@@ -76,6 +77,7 @@ class ApiDescription {
             EventsView.class,
             LayoutView.class,
             LiveEventView.class,
+            PendingResolutionsView.class,
             PlanView.class,
             ResumptionsView.class,
             SagaView.class,

@@ -29,6 +29,7 @@ public record FoundTransactionView(
         @Nullable String createdAt,
         @Nullable String decidedAt,
         @Nullable String completedAt,
+        @Nullable List<ResolutionView> resolutions,
         @Nullable String age,
         @Nullable AttentionView attention) {
 
@@ -52,6 +53,7 @@ public record FoundTransactionView(
                 found.createdAt(),
                 found.decidedAt(),
                 found.completedAt(),
+                found.resolutions(),
                 age,
                 attention);
     }

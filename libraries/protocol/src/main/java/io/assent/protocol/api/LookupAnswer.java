@@ -1,6 +1,7 @@
 package io.assent.protocol.api;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response body of {@code POST /v1/outcomes/lookup}.
@@ -18,6 +19,18 @@ public record LookupAnswer(List<Item> outcomes, List<String> horizons) {
      * @param transaction the transaction id from the request
      * @param branch the participant id from the request
      * @param outcome COMMITTED, ABORTED, PENDING or EXPIRED
+     * @param resolution an operator's resolution of this branch of a committed transaction, which makes the outcome
+     *     EXPIRED; otherwise absent
      */
-    public record Item(String transaction, String branch, String outcome) {}
+    public record Item(
+            String transaction,
+            String branch,
+            String outcome,
+            @Nullable ResolutionView resolution) {
+
+        /** Creates the outcome of a branch that has no resolution. */
+        public Item(String transaction, String branch, String outcome) {
+            this(transaction, branch, outcome, null);
+        }
+    }
 }

@@ -5,8 +5,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction as returned by the API. Values that are not stored in the replicated log are null after a leader
- * change.
+ * A transaction as returned by the API. A value that the responding node does not know is null.
  *
  * @param id the 40-character transaction id
  * @param protocol the name of the commit {@link io.assent.protocol.Protocol}
@@ -25,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param createdAt the time at which the transaction began, or null
  * @param decidedAt the time at which the outcome became known to this node, or null
  * @param completedAt the time at which the last branch acknowledged the outcome, or null
+ * @param resolutions the operators' resolutions of branches; absent if none is known
  */
 public record TransactionView(
         String id,
@@ -42,4 +42,45 @@ public record TransactionView(
         long term,
         @Nullable String createdAt,
         @Nullable String decidedAt,
-        @Nullable String completedAt) {}
+        @Nullable String completedAt,
+        @Nullable List<ResolutionView> resolutions) {
+
+    /** Creates a view without resolutions. */
+    // Justification for ParameterNumber: these are the components of the record.
+    public TransactionView(
+            String id,
+            String protocol,
+            String state,
+            @Nullable String outcome,
+            @Nullable ReasonView reason,
+            List<HeuristicView> heuristics,
+            @Nullable String deadline,
+            @Nullable String name,
+            @Nullable Map<String, String> labels,
+            @Nullable String initiator,
+            List<BranchView> branches,
+            int group,
+            long term,
+            @Nullable String createdAt,
+            @Nullable String decidedAt,
+            @Nullable String completedAt) {
+        this(
+                id,
+                protocol,
+                state,
+                outcome,
+                reason,
+                heuristics,
+                deadline,
+                name,
+                labels,
+                initiator,
+                branches,
+                group,
+                term,
+                createdAt,
+                decidedAt,
+                completedAt,
+                null);
+    }
+}

@@ -129,6 +129,13 @@ public record OpenTransaction(
                 .toList();
     }
 
+    /** Returns whether a branch has yet to acknowledge the commit, or has an unresolved heuristic outcome. */
+    public boolean waitsFor(String participant) {
+        return unacknowledgedMembers().stream().anyMatch(m -> m.participant().equals(participant))
+                || heuristics.stream()
+                        .anyMatch(h -> !h.resolved() && h.participant().equals(participant));
+    }
+
     /**
      * Returns the deadline that a leader should use when it adopts this transaction.
      *

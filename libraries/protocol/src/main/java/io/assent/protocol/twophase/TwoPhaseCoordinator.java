@@ -98,6 +98,13 @@ public record TwoPhaseCoordinator(
         return new Step(createAdopting(found, origin, revoting), List.of(adoptRecord), List.of(), null);
     }
 
+    /** Returns the final state of a transaction that an earlier leader has aborted. */
+    public static TwoPhaseCoordinator aborted(
+            Origin origin, List<Member> members, @Nullable AbortReason reason, Acknowledgements progress) {
+        return new TwoPhaseCoordinator(
+                origin, Phase.ABORTED, members, false, false, false, true, null, reason, 0, progress);
+    }
+
     private static TwoPhaseCoordinator createAdopting(OpenTransaction found, Origin origin, List<Member> members) {
         boolean enlistmentsLost = found.phase() == OpenTransaction.Phase.ENROLLED && found.members() == null;
         return new TwoPhaseCoordinator(

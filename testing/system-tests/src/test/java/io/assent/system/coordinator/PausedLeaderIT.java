@@ -63,7 +63,7 @@ class PausedLeaderIT {
                 .isEqualTo(200);
         assertThat(stringField(
                         "code", read(urls.get(witness), open, "linearizable").body()))
-                .isEqualTo("COORDINATOR_LOST");
+                .isEqualTo("PRESUMED");
 
         nodes.get(oldLeader).signal("CONT");
         // Until it learns of its successor, the old leader must report the outcome as unknown, never its stale state.
@@ -81,7 +81,7 @@ class PausedLeaderIT {
                 () -> outcome(oldLeader, committed, "local").equals("COMMITTED"));
         assertThat(stringField(
                         "code", read(urls.get(newLeader), open, "linearizable").body()))
-                .isEqualTo("COORDINATOR_LOST");
+                .isEqualTo("PRESUMED");
     }
 
     private static void assertNotStale(HttpResponse<String> response, String expectedOutcome) {
