@@ -191,12 +191,12 @@ class H2KeyedSagaTest extends KeyedSagaContract {
     @Test
     @Tag("S22")
     void exceptionAfterTheSagasTimeoutIsNotFinal() throws Exception {
-        assertFails(
-                "409",
-                () -> trips().reserve("ada", () -> {
+        assertThatThrownBy(() -> trips().reserve("ada", () -> {
                     coordinator.current().status = "Cancelled";
                     throw new SoldOutException("409");
-                }));
+                }))
+                .isInstanceOf(SagaInProgressException.class)
+                .hasCauseInstanceOf(SoldOutException.class);
 
         assertThat(trips().reserve("ada", () -> ADA)).isEqualTo(ADA);
     }

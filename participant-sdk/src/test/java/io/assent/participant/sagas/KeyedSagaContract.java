@@ -331,19 +331,6 @@ abstract class KeyedSagaContract extends HotelFixture {
         assertThat(guests(hotel)).isEmpty();
     }
 
-    @Test
-    @Tag("S22")
-    void finalExceptionThatIsNotStoredIsNotReportedAsFinal() throws Exception {
-        assertThatThrownBy(() -> trips().reserve("late", () -> {
-                    coordinator.last().status = "Cancelled";
-                    throw new SoldOutException("full");
-                }))
-                .isInstanceOf(SagaInProgressException.class)
-                .hasCauseInstanceOf(SoldOutException.class);
-
-        assertThat(trips().reserve("late", () -> ADA)).isEqualTo(ADA);
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("S23")
