@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.springframework.http.ProblemDetail;
+import org.springframework.web.ErrorResponse;
 
 /**
  * Describes an exception for a text that leaves the service, such as the reason for an abort.
@@ -49,12 +51,16 @@ public final class FailureText {
     }
 
     public static String of(Throwable failure) {
-        if (WITH_PUBLIC_MESSAGES.get() >= Math.max(1, APPLICATIONS.get())) {
-            return failure.toString();
-        }
+        return of(failure, WITH_PUBLIC_MESSAGES.get() >= Math.max(1, APPLICATIONS.get()));
+    }
+
+    static String of(Throwable failure, boolean publicMessages) {
         List<Throwable> chain = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .limit(MAX_CAUSES)
                 .toList();
+        if (publicMessages) {
+            return withReadableProblems(failure.toString(), chain);
+        }
         if (isOwn(failure)) {
             return withoutForeignMessages(failure.toString(), chain);
         }
@@ -65,6 +71,19 @@ public final class FailureText {
                         .findFirst()
                         .map(own -> ": " + withoutForeignMessages(String.valueOf(own.getMessage()), chain))
                         .orElseGet(() -> sqlStateIn(chain));
+    }
+
+    /** The message of an {@link ErrorResponse} lists all fields of its problem. Only the explanation is kept. */
+    private static String withReadableProblems(String text, List<Throwable> chain) {
+        String result = text;
+        for (Throwable cause : chain) {
+            if (cause instanceof ErrorResponse response) {
+                ProblemDetail problem = response.getBody();
+                String explanation = problem.getDetail() != null ? problem.getDetail() : problem.getTitle();
+                result = result.replace(problem.toString(), Objects.requireNonNullElse(explanation, "no detail"));
+            }
+        }
+        return result;
     }
 
     /** Returns whether the SDK has created the exception, or defines its type and thereby who reads its message. */

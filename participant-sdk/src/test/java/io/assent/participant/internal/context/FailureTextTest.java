@@ -6,6 +6,9 @@ import io.assent.participant.action.PermanentActionException;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.DataIntegrityViolationException;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ProblemDetail;
+import org.springframework.web.ErrorResponseException;
 
 /** Tests which parts of an exception may leave the service. An exception that this class creates counts as the SDK's. */
 class FailureTextTest {
@@ -47,6 +50,17 @@ class FailureTextTest {
     void messageThatTheApplicationHasWrittenForOperatorsIsKept() {
         assertThat(FailureText.of(thrownByALibrary(new PermanentActionException("The hold has expired", violation()))))
                 .endsWith("PermanentActionException: The hold has expired");
+    }
+
+    @Test
+    void problemDetailIsReducedToItsExplanationIfMessagesArePublicAndOmittedOtherwise() {
+        ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, "No tea is left.");
+        Throwable rejection = thrownByALibrary(new ErrorResponseException(HttpStatus.CONFLICT, problem, null));
+        String readable = "org.springframework.web.ErrorResponseException: 409 CONFLICT, No tea is left.";
+
+        assertThat(FailureText.of(rejection, true)).isEqualTo(readable);
+        assertThat(FailureText.of(new RuntimeException(rejection), true)).endsWith(readable);
+        assertThat(FailureText.of(rejection, false)).isEqualTo("org.springframework.web.ErrorResponseException");
     }
 
     @Test
