@@ -174,7 +174,7 @@ public final class TransactionKeyTable implements KeyTable {
     @Override
     public boolean hasExpired(TransactionId transaction) {
         String id = transaction.toString();
-        boolean hasExpired = lookUp(List.of(id)).horizons().stream()
+        boolean hasExpired = lookUp(List.of(probeOf(id))).horizons().stream()
                 .anyMatch(horizon -> id.startsWith(incarnationOf(horizon)) && id.compareTo(horizon) <= 0);
         if (hasExpired) {
             pastRetention.add(incarnationOf(id));
@@ -191,8 +191,9 @@ public final class TransactionKeyTable implements KeyTable {
      */
     public void deleteExpired() throws SQLException {
         List<String> oldest = oldestOfEachIncarnation();
+        List<String> probes = oldest.stream().map(TransactionKeyTable::probeOf).toList();
         for (String horizon :
-                oldest.isEmpty() ? List.<String>of() : lookUp(oldest).horizons()) {
+                probes.isEmpty() ? List.<String>of() : lookUp(probes).horizons()) {
             String current = incarnationOf(horizon);
             boolean hasDeleted = deleteUpTo(horizon);
             if (pastRetention.remove(current) || hasDeleted) {
@@ -272,8 +273,15 @@ public final class TransactionKeyTable implements KeyTable {
 
     /** Also accepts a horizon, which cannot be parsed as an ID. */
     private static int groupOf(String id) {
-        String zeros = "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
-        return TransactionId.parse(incarnationOf(id) + zeros).group();
+        return TransactionId.parse(probeOf(id)).group();
+    }
+
+    /**
+     * Returns a well-formed ID of the same incarnation that no transaction has, with which to ask for the horizon. The
+     * coordinators would take the repeated lookup of a real, expired ID for that of a prepared branch.
+     */
+    private static String probeOf(String id) {
+        return incarnationOf(id) + "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
     }
 
     private static String incarnationOf(String id) {
