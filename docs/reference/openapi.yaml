@@ -297,6 +297,11 @@ paths:
         description: The ID of a participant that has a branch
         schema:
           type: string
+      - name: id
+        in: query
+        description: "At least 4 consecutive characters of the ID, such as its end"
+        schema:
+          type: string
       - name: name
         in: query
         description: The exact transaction name
@@ -314,7 +319,8 @@ paths:
           type: string
       - name: label
         in: query
-        description: A label in the form key:value. Can be specified several times.
+        description: "A label as key:value or key=value, or only its value. Can be\
+          \ specified several times."
         schema:
           type: array
           items:
@@ -4774,7 +4780,9 @@ paths:
       summary: List participants
       description: "Returns the state of each endpoint, its number of pending messages,\
         \ and the oldest transaction that is awaiting its response. Unhealthy endpoints\
-        \ come first. If the nodes disagree, the worst state is reported."
+        \ come first. If the nodes disagree, the worst state is reported. `problems`\
+        \ has the findings about services that the console and `assent status` show.\
+        \ The request needs no leader."
       operationId: getParticipants
       responses:
         "200":
@@ -5586,6 +5594,114 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ContradictionsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/caller:
+    get:
+      tags:
+      - cluster
+      summary: Get the caller
+      description: Returns the name and the roles that this node derives from the
+        request's credentials.
+      operationId: getCaller
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CallerView"
         "400":
           description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
             \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
@@ -7000,8 +7116,9 @@ components:
             type: string
         state:
           $ref: "#/components/schemas/EndpointState"
-          description: UP; SLOW while a request is awaiting its response; DOWN if
-            the last request failed; or UNKNOWN if no request was sent recently
+          description: "UP; SLOW while a request is awaiting its response; DOWN if\
+            \ the last request failed; or UNKNOWN if no request was sent recently,\
+            \ or if the last one succeeded but the service makes transactions abort"
         waiting:
           type: integer
           format: int32
@@ -7053,6 +7170,33 @@ components:
       required:
       - branch
       - transaction
+    ParticipantsProblem:
+      type: object
+      properties:
+        code:
+          $ref: "#/components/schemas/ServiceProblemCode"
+          description: "HOLDS_LOCKS if the service keeps looking up expired outcomes,\
+            \ CAUSES_ABORTS if it has made several transactions abort within the last\
+            \ minute, or ENDPOINT_DOWN if the last request to its endpoint failed"
+        service:
+          type: string
+          description: "the participant id, or the address of the service if no id\
+            \ is known"
+        title:
+          type: string
+          description: a headline that names the service and the problem
+        message:
+          type: string
+          description: "the observed facts, in full sentences"
+        remedy:
+          type: string
+          description: "the recommended action, in full sentences"
+      required:
+      - code
+      - message
+      - remedy
+      - service
+      - title
     ParticipantsView:
       type: object
       properties:
@@ -7069,9 +7213,23 @@ components:
             response is complete
           items:
             $ref: "#/components/schemas/MissingNodeView"
+        problems:
+          type:
+          - array
+          - "null"
+          description: "the problems of services, the most serious first, at most\
+            \ 50; null from an earlier release"
+          items:
+            $ref: "#/components/schemas/ParticipantsProblem"
       required:
       - missing
       - participants
+    ServiceProblemCode:
+      type: string
+      enum:
+      - HOLDS_LOCKS
+      - CAUSES_ABORTS
+      - ENDPOINT_DOWN
     KeysKey:
       type: object
       properties:
@@ -7466,6 +7624,22 @@ components:
             $ref: "#/components/schemas/ContradictionsEntry"
       required:
       - contradictions
+    CallerView:
+      type: object
+      properties:
+        name:
+          type:
+          - string
+          - "null"
+          description: the name of the client or of the token's holder; null with
+            the shared secret or without authentication
+        roles:
+          type: array
+          description: the roles whose permissions the caller has
+          items:
+            type: string
+      required:
+      - roles
     ActivityAbortCount:
       type: object
       properties:

@@ -284,12 +284,13 @@ GET /v1/transactions:
     - {name: attention, in: query, description: "An attention code, or ANY for all transactions that need attention"}
     - {name: protocol, in: query, description: "TWO_PHASE, THREE_PHASE or PAXOS_COMMIT"}
     - {name: participant, in: query, description: The ID of a participant that has a branch}
+    - {name: id, in: query, description: "At least 4 consecutive characters of the ID, such as its end"}
     - {name: name, in: query, description: The exact transaction name}
     - {name: initiator, in: query, description: The exact initiator name}
     - {name: cause, in: query, description: "The exact cause of an abort, such as `stock: 409`"}
     - name: label
       in: query
-      description: A label in the form key:value. Can be specified several times.
+      description: "A label as key:value or key=value, or only its value. Can be specified several times."
       schema: {type: array, items: {type: string}}
     - {name: from, in: query, description: Earliest begin time (inclusive), schema: {type: string, format: date-time}}
     - {name: to, in: query, description: Latest begin time (exclusive), schema: {type: string, format: date-time}}
@@ -658,7 +659,8 @@ GET /v1/participants:
   summary: List participants
   description: >-
     Returns the state of each endpoint, its number of pending messages, and the oldest transaction that is awaiting its
-    response. Unhealthy endpoints come first. If the nodes disagree, the worst state is reported.
+    response. Unhealthy endpoints come first. If the nodes disagree, the worst state is reported. `problems` has the
+    findings about services that the console and `assent status` show. The request needs no leader.
   x-problems:
     overloaded: Too many searches are running.
 
@@ -713,6 +715,12 @@ GET /v1/activity:
     Returns the cluster's commits, aborts and phase latencies for the last 15 minutes, in 180 intervals. Each node keeps
     its samples in memory, so the data of a node that is down or has restarted is missing. An interval is partial if its
     `nodes` is lower than that of the cluster.
+
+GET /v1/caller:
+  operationId: getCaller
+  tags: [cluster]
+  summary: Get the caller
+  description: Returns the name and the roles that this node derives from the request's credentials.
 
 GET /v1/cluster:
   operationId: getCluster

@@ -118,6 +118,7 @@ class ApiDescriptionTest {
                         "getContradictions",
                         "getParticipants",
                         "getActivity",
+                        "getCaller",
                         "getCluster",
                         "changeCluster",
                         "getLayout",

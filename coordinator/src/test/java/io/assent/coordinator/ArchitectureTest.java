@@ -228,6 +228,7 @@ class ArchitectureTest {
             STATE,
             LEADER,
             ROUTING,
+            "io.assent.coordinator.activity",
             "io.assent.coordinator.history",
             REST);
 

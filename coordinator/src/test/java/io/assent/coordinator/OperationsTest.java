@@ -172,6 +172,7 @@ class OperationsTest {
                         "/v1/actions",
                         "/v1/resumptions",
                         "/v1/participants",
+                        "/v1/caller",
                         "/v1/activity",
                         "/v1/cluster",
                         "/v1/cluster/contradictions",

@@ -112,6 +112,7 @@ class RouteAccessTest {
             Map.entry("GET /v1/resumptions", "OPERATOR VIEWER"),
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),
             Map.entry("GET /v1/activity", "OPERATOR VIEWER"),
+            Map.entry("GET /v1/caller", EVERY_CLIENT),
             Map.entry("GET /v1/cluster", EVERY_CLIENT),
             Map.entry("PATCH /v1/cluster", "OPERATOR"),
             Map.entry("GET /v1/cluster/slots", EVERY_CLIENT),

@@ -14,7 +14,7 @@ import org.springframework.stereotype.Component;
  */
 @Component
 @EnableScheduling
-final class ActivityRecorder {
+public final class ActivityRecorder {
 
     static final int INTERVAL_SECONDS = 5;
     static final long INTERVAL_MILLIS = INTERVAL_SECONDS * 1000L;
@@ -24,6 +24,8 @@ final class ActivityRecorder {
 
     /** Includes one extra sample, because the newest is not reported immediately. */
     private static final int CAPACITY = INTERVALS + 1;
+
+    private static final long MINUTE_MILLIS = 60_000;
 
     private final MeterRegistry meters;
     private final AbortCauseCounts causes;
@@ -56,6 +58,15 @@ final class ActivityRecorder {
         if (samples.size() > CAPACITY) {
             samples.pollFirstEntry();
         }
+    }
+
+    /** Returns the outcomes of the intervals that have ended within the minute before the given time. */
+    public synchronized RecentOutcomes lastMinute(long epochMillis) {
+        return samples.entrySet().stream()
+                .filter(sample -> sample.getKey() > epochMillis - MINUTE_MILLIS)
+                .map(Map.Entry::getValue)
+                .map(sample -> new RecentOutcomes(sample.committed(), sample.knownCauses()))
+                .reduce(RecentOutcomes.NONE, RecentOutcomes::plus);
     }
 
     synchronized NodeActivity snapshot() {

@@ -54,12 +54,19 @@ final class LookupController {
     private final HostedGroups groups;
     private final LeaderRouting routing;
     private final LimitProperties limits;
+    private final ExpiredLookups expired;
 
-    LookupController(TransactionIds ids, HostedGroups groups, LeaderRouting routing, LimitProperties limits) {
+    LookupController(
+            TransactionIds ids,
+            HostedGroups groups,
+            LeaderRouting routing,
+            LimitProperties limits,
+            ExpiredLookups expired) {
         this.ids = ids;
         this.groups = groups;
         this.routing = routing;
         this.limits = limits;
+        this.expired = expired;
     }
 
     /** A queried branch, with both values exactly as the participant sent them. */
@@ -98,7 +105,12 @@ final class LookupController {
                 }
             }
         });
-        return new LookupAnswer(queries.stream().map(outcomes::get).toList(), highest(horizons));
+        LookupAnswer answer =
+                new LookupAnswer(queries.stream().map(outcomes::get).toList(), highest(horizons));
+        if (!IncomingRequest.of(request).forwarded()) {
+            expired.record(Caller.of(request), answer.outcomes());
+        }
+        return answer;
     }
 
     private List<BranchQuery> readQueries(@Nullable LookupRequest body, Caller caller) {

@@ -5,6 +5,7 @@ import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -13,10 +14,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The criteria of a transaction search. A null criterion matches every transaction.
  *
+ * @param id a text that the ID must contain
  * @param attention the kinds of problem, one of which the transaction must have
  * @param participant the id of a participant that must have a branch
  * @param cause the {@link AbortCause} of the transaction
- * @param labels the labels that must all be present
+ * @param labels the labels that must all be present, each as {@code key:value}, {@code key=value} or only its value
  * @param from the earliest begin time, inclusive, in epoch milliseconds
  * @param to the latest begin time, exclusive, in epoch milliseconds
  * @param olderThan the minimum age in milliseconds
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param after the position at which the previous page ended
  */
 record SearchCriteria(
+        @Nullable String id,
         Transaction.@Nullable State state,
         @Nullable Outcome outcome,
         @Nullable Set<Attention.Code> attention,
@@ -32,7 +35,7 @@ record SearchCriteria(
         @Nullable String name,
         @Nullable String initiator,
         @Nullable String cause,
-        Map<String, String> labels,
+        List<String> labels,
         long from,
         long to,
         long olderThan,
@@ -44,7 +47,8 @@ record SearchCriteria(
         return (protocol == null || listed.id().protocol() == protocol)
                 && listed.bornAt() >= from
                 && listed.bornAt() < to
-                && now - listed.bornAt() >= olderThan;
+                && now - listed.bornAt() >= olderThan
+                && (id == null || listed.id().toString().contains(id));
     }
 
     /** Returns the latest begin time that a matching transaction can have. */
@@ -78,7 +82,19 @@ record SearchCriteria(
     }
 
     private boolean hasLabels(@Nullable Map<String, String> known) {
-        return known != null && known.entrySet().containsAll(labels.entrySet());
+        return known != null
+                && labels.stream()
+                        .allMatch(text -> known.entrySet().stream()
+                                .anyMatch(label -> describes(text, label.getKey(), label.getValue())));
+    }
+
+    /** Compares without splitting the text, because a key or a value may itself contain a separator. */
+    private static boolean describes(String text, String key, String value) {
+        return text.equals(value)
+                || (text.length() == key.length() + 1 + value.length()
+                        && text.startsWith(key)
+                        && text.endsWith(value)
+                        && ":=".indexOf(text.charAt(key.length())) >= 0);
     }
 
     boolean match(@Nullable Attention found) {

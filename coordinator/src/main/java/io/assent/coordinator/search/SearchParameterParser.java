@@ -10,11 +10,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,12 +45,16 @@ final class SearchParameterParser {
             "name",
             "initiator",
             "cause",
+            "id",
             LABEL,
             "from",
             "to",
             "olderThan",
             "limit",
             "cursor");
+
+    /** A part of an ID, which may follow the ellipsis with which the console shortens one. */
+    private static final Pattern ID_PART = Pattern.compile("[….]*([0-9a-v]{4,40})");
 
     /** The filters that can be evaluated at the moment an event occurs. */
     private static final List<String> LIVE =
@@ -84,6 +91,7 @@ final class SearchParameterParser {
                         name.length() > 64 ? "(long name)" : name,
                         "is not a supported filter; use one of " + String.join(", ", known)));
         SearchCriteria criteria = new SearchCriteria(
+                id(),
                 constant("state", Transaction.State.class),
                 constant("outcome", Outcome.class),
                 attention(),
@@ -136,14 +144,27 @@ final class SearchParameterParser {
         return null;
     }
 
-    private Map<String, String> labels() {
-        Map<String, String> labels = new TreeMap<>();
-        for (String text : allValues(LABEL)) {
+    private @Nullable String id() {
+        String text = singleValue("id");
+        if (text == null) {
+            return null;
+        }
+        Matcher part = ID_PART.matcher(text.strip().toLowerCase(Locale.ROOT));
+        if (part.matches()) {
+            return part.group(1);
+        }
+        errors.add("id", "must be a transaction ID, or at least 4 consecutive characters of one");
+        return null;
+    }
+
+    private List<String> labels() {
+        List<String> labels = allValues(LABEL);
+        Set<String> keys = new HashSet<>();
+        for (String text : labels) {
             int colon = text.indexOf(':');
-            errors.require(colon > 0, LABEL, "must have the form key:value, for example order:17");
             if (colon > 0) {
-                String earlier = labels.put(text.substring(0, colon), text.substring(colon + 1));
-                errors.require(earlier == null, LABEL, "specifies the key " + text.substring(0, colon) + " twice");
+                String key = text.substring(0, colon);
+                errors.require(keys.add(key), LABEL, "specifies the key " + key + " twice");
             }
         }
         return labels;

@@ -75,6 +75,7 @@ public final class AccessRules {
             rule(GET, ApiPaths.ACTIONS, OPERATOR, VIEWER),
             rule(GET, ApiPaths.RESUMPTIONS, OPERATOR, VIEWER),
             rule(GET, ApiPaths.ACTIVITY, OPERATOR, VIEWER),
+            rule(GET, ApiPaths.CALLER, Role.values()),
             rule(GET, ApiPaths.CLUSTER, Role.values()),
             rule("PATCH", ApiPaths.CLUSTER, OPERATOR),
             rule(GET, ApiPaths.CLUSTER_SLOTS, Role.values()),

@@ -19,6 +19,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
@@ -63,6 +64,19 @@ class ActivityTest {
 
     private Latency decisionLatencyAt(long now) {
         return Objects.requireNonNull(mergeAt(now).intervals().getLast().decision());
+    }
+
+    @Test
+    void outcomesOfTheLastMinuteOmitEarlierIntervals() {
+        first.finish(7, "committed", "none");
+        first.causes.add("stock: 503");
+        first.recorder.sampleAt(START);
+        first.finish(1, "committed", "none");
+        first.recorder.sampleAt(START + 5_000);
+
+        assertThat(first.recorder.lastMinute(START + 59_999))
+                .isEqualTo(new RecentOutcomes(8, Map.of("stock: 503", 1L)));
+        assertThat(first.recorder.lastMinute(START + 60_000)).isEqualTo(new RecentOutcomes(1, Map.of()));
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.assent.coordinator.search.Attention.Code;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,10 @@ class SearchParameterParserTest {
                 "name=transfer",
                 "initiator=shop",
                 "label=order:17",
+                "label=order=17",
+                "label=17",
+                "label=shop=a:b",
+                "label=a:b",
                 "label=order:17&label=shop:a:b",
                 "from=2026-01-31T11:59:00Z",
                 "to=2026-01-31T11:59:00.001Z",
@@ -90,6 +95,11 @@ class SearchParameterParserTest {
                 "initiator=Shop",
                 "cause=TIMEOUT",
                 "label=order:18",
+                "label=order=18",
+                "label=order-17",
+                "label=order",
+                "label=7",
+                "id=vvvvvvvv",
                 "label=order:17&label=shop:b",
                 "from=2026-01-31T11:59:00.001Z",
                 "to=2026-01-31T11:59:00Z",
@@ -111,7 +121,8 @@ class SearchParameterParserTest {
                 "outcome=commit | outcome must be one of COMMITTED, ABORTED",
                 "attention=ALL | attention must be one of ANY, WAITS_FOR_VOTE,",
                 "protocol=XA | protocol must be one of TWO_PHASE,",
-                "label=order | label must have the form key:value, for example order:17",
+                "id=abc | id must be a transaction ID, or at least 4 consecutive characters of one",
+                "id=order 17 | id must be a transaction ID",
                 "label=a:1&label=a:2 | label specifies the key a twice",
                 "from=yesterday | from must be an instant such as 2026-01-31T12:00:00Z",
                 "from=+1000000000-12-31T23:59:59Z | from must be an instant",
@@ -126,6 +137,15 @@ class SearchParameterParserTest {
             })
     void rejectsAnInvalidParameterAndDescribesTheValidValues(String query, String message) {
         assertThatThrownBy(() -> read(query)).hasMessageStartingWith("The field \"" + message.replaceFirst(" ", "\" "));
+    }
+
+    @Test
+    void findsATransactionByItsIdOrByTheEndThatTheConsoleShows() {
+        String id = COMMITTING.id().toString();
+        String end = id.substring(32);
+
+        assertThat(List.of(id, end, "…" + end, " ..." + end.toUpperCase(Locale.ROOT) + " "))
+                .allMatch(text -> finds("id=" + text));
     }
 
     @Test

@@ -73,6 +73,10 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
                     "ClusterFailover.state"),
             define(names(PeerProbes.Cause.values()), "ConnectionFailure", "ClusterFailedConnection.cause"),
             define(List.of("UP", "SLOW", "DOWN", "UNKNOWN"), "EndpointState", "ParticipantsEndpoint.state"),
+            define(
+                    List.of("HOLDS_LOCKS", "CAUSES_ABORTS", "ENDPOINT_DOWN"),
+                    "ServiceProblemCode",
+                    "ParticipantsProblem.code"),
             define(List.of("CLOSED", "HALF_OPEN", "OPEN"), "BreakerState", "ParticipantsEndpoint.breaker"),
             define(
                     append(

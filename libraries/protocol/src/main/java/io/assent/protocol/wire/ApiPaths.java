@@ -37,6 +37,7 @@ public final class ApiPaths {
     // Monitoring
 
     public static final String ACTIVITY = "/v1/activity";
+    public static final String CALLER = "/v1/caller";
     public static final String EVENTS = "/v1/events";
     public static final String PARTICIPANTS = "/v1/participants";
 
