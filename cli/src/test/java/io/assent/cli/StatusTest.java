@@ -3,12 +3,14 @@ package io.assent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.ActionsView;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.ClusterView.FailedConnection;
 import io.assent.protocol.api.ClusterView.Failover;
 import io.assent.protocol.api.ContradictionsView;
 import io.assent.protocol.api.MeasurementsView;
 import io.assent.protocol.api.MissingNodeView;
+import io.assent.protocol.api.ParticipantsView;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -161,6 +163,44 @@ class StatusTest {
                 .contains(
                         "n1 has met a contradiction. The node has stopped.",
                         "n2 has met a contradiction in transaction t7. Two outcomes.");
+    }
+
+    @Test
+    void namesTheProblemsOfServicesWithAndWithoutALeader() {
+        var problem = new ParticipantsView.Problem(
+                "CAUSES_ABORTS", "bank-b", "bank-b makes transactions abort", "9 aborted.", "Start it.");
+        node.respond("GET /v1/participants", 200, new ParticipantsView(List.of(), List.of(), List.of(problem)));
+        String line = "bank-b makes transactions abort. 9 aborted. Start it.";
+
+        roles("LEADER", "FOLLOWER", "FOLLOWER");
+        assertThat(node.run("status").expect(ExitCode.OK).out()).contains(line).doesNotContain("healthy");
+
+        roles("UNKNOWN", "FOLLOWER", "FOLLOWER");
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out()).contains("has no leader", line);
+    }
+
+    @Test
+    void acceptsTheParticipantsOfAnEarlierReleaseAndNamesARunningNodeWhoseDataIsMissing() {
+        roles("LEADER", "FOLLOWER");
+        node.respond("GET /v1/participants", 200, Map.of("participants", List.of(), "missing", List.of()));
+        assertThat(node.run("status").expect(ExitCode.OK).out()).contains("The cluster is healthy.");
+
+        List<MissingNodeView> missing = List.of(new MissingNodeView("n2", "It is busy."));
+        node.respond("GET /v1/participants", 200, new ParticipantsView(List.of(), missing, List.of()));
+        assertThat(node.run("status").expect(ExitCode.OK).out())
+                .contains("The services could not be checked at n2. It is busy.")
+                .doesNotContain("healthy");
+    }
+
+    @Test
+    void countsTheActionsThatDoNotComplete() {
+        roles("LEADER");
+        node.respond(
+                "GET /v1/actions", 200, new ActionsView(List.of(new ActionsView.Report("shop", 0, 2, 1, List.of()))));
+
+        assertThat(node.run("status").expect(ExitCode.OK).out())
+                .contains("2 actions could not be confirmed or cancelled at shop.")
+                .doesNotContain("healthy");
     }
 
     @Test

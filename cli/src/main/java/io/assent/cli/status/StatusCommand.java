@@ -35,8 +35,9 @@ import picocli.CommandLine.Option;
             - FAILOVER shows whether the other replicas could elect a successor if the leader failed.
             - SIZE is the latest snapshot and the log files after it, at the group's largest replica.
 
-            The last lines list the contradictions that nodes have met, and count the transactions and \
-            sagas that need attention. They do not affect the \
+            The last lines list the contradictions that nodes have met, and the services that make \
+            transactions abort, fail to respond, or hold locks of unknown transactions. They also count the \
+            transactions, sagas and actions that need attention. They do not affect the \
             exit code, so that a stopped service does not halt a rolling restart of the coordinators. A \
             script finds them in the JSON field "attention".
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The result of {@code assent status}. A null value is unknown.
  *
  * @param problems the reasons why the cluster is not healthy, each with its remedy
- * @param attention the contradictions, transactions and sagas that need an operator, or that could not be checked
+ * @param attention the findings that need an operator but are no fault of a node, and the checks that have failed
  */
 record StatusReport(
         boolean healthy,
@@ -70,6 +70,11 @@ record StatusReport(
                 default -> null;
             };
         }
+    }
+
+    boolean isUp(String node) {
+        return nodes.stream()
+                .anyMatch(each -> each.id().equals(node) && each.state().equals("UP"));
     }
 
     StatusReport withAttention(List<String> findings) {

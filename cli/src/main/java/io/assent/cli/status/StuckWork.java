@@ -2,27 +2,36 @@ package io.assent.cli.status;
 
 import io.assent.cli.client.ApiClient;
 import io.assent.cli.client.Request;
+import io.assent.cli.client.Response;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.sagas.Resumptions;
+import io.assent.protocol.api.ActionsView;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.ContradictionsView;
 import io.assent.protocol.api.FoundTransactionView;
+import io.assent.protocol.api.ParticipantsView;
 import io.assent.protocol.api.SagasView;
 import io.assent.protocol.api.TransactionsView;
 import io.assent.protocol.wire.ApiPaths;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import tools.jackson.databind.JsonNode;
 
-/** Summarizes the contradictions, transactions and sagas that need an operator, and says which could not be checked. */
+/**
+ * Summarizes the contradictions, services, transactions, sagas and actions that need an operator, and says which could
+ * not be checked.
+ */
 record StuckWork(ApiClient client) {
 
     private static final String QUERY = "?attention=ANY&limit=500";
 
     List<String> find(StatusReport cluster) {
         List<String> findings = new ArrayList<>(check("Contradictions", this::contradictions));
+        findings.addAll(check("Services", () -> services(cluster)));
         if (cluster.groups().stream().anyMatch(group -> group.leader() == null)) {
             // A search would wait for the leader.
             findings.add("Transactions and sagas were not checked, because a leader is unknown.");
@@ -31,6 +40,7 @@ record StuckWork(ApiClient client) {
         findings.addAll(check("Transactions", this::transactions));
         findings.addAll(check("Sagas", this::sagas));
         findings.addAll(check("Sagas that wait to be resumed", this::blockedSagas));
+        findings.addAll(check("Actions", this::actions));
         return List.copyOf(findings);
     }
 
@@ -51,6 +61,32 @@ record StuckWork(ApiClient client) {
                 .map(entry -> entry.node() + " has met a contradiction"
                         + (entry.transaction() == null ? "" : " in transaction " + entry.transaction()) + ". "
                         + entry.message() + " See \"A coordinator has met a contradiction\" in the runbook.")
+                .toList();
+    }
+
+    /** The coordinator applies the rules, so the console has the same findings. An earlier release has none. */
+    private List<String> services(StatusReport cluster) {
+        Response response = client.send(Request.get(ApiPaths.PARTICIPANTS));
+        if (!response.as(JsonNode.class).hasNonNull("problems")) {
+            return List.of();
+        }
+        ParticipantsView view = response.as(ParticipantsView.class);
+        List<String> findings = new ArrayList<>();
+        for (var problem : Objects.requireNonNull(view.problems())) {
+            findings.add(problem.title() + ". " + problem.message() + " " + problem.remedy());
+        }
+        view.missing().stream()
+                .filter(missing -> cluster.isUp(missing.node())) // Any other node is already listed as a problem.
+                .forEach(missing -> findings.add(
+                        "The services could not be checked at " + missing.node() + ". " + missing.reason()));
+        return List.copyOf(findings);
+    }
+
+    private List<String> actions() {
+        return client.send(Request.get(ApiPaths.ACTIONS)).as(ActionsView.class).reports().stream()
+                .map(report -> report.total() + (report.total() == 1 ? " action" : " actions")
+                        + " could not be confirmed or cancelled at " + report.participant()
+                        + ". See \"An action does not complete\" in the runbook.")
                 .toList();
     }
 
