@@ -84,33 +84,48 @@ function renderThroughput(activity) {
   );
 }
 
-/** "Other" has the rarer causes, and the aborts whose cause a node has not counted. */
-function renderAbortCauses({ abortReasons, abortCauses }) {
+function renderAbortCauses({ abortReasons, abortCauses, intervals, nodes }) {
   const sum = counts => counts.reduce((total, { count }) => total + count, 0);
   const top = abortCauses.slice(0, MAX_ABORT_CAUSES);
   const others = sum(abortReasons) - sum(top);
-  const causes = others > 0 ? [...top, { cause: "Other", count: others, query: { state: "ABORTED" } }] : top;
-  const largest = Math.max(...causes.map(({ count }) => count));
-  const renderCause = ({ cause, count, query = { cause } }) =>
+  const uncounted = sum(abortReasons) - sum(abortCauses);
+  const isComplete = !intervals.some(interval => isPartial(interval, nodes));
+  const renderList = causes =>
     h(
-      "li",
-      { "data-key": cause },
-      h(
-        "div",
-        { class: "heading" },
-        h("a", { href: `#/transactions?${new URLSearchParams(query)}` }, h("code", {}, cause)),
-        h("strong", {}, count.toLocaleString("en")),
-      ),
-      h("div", { class: "bar", style: { width: `${(100 * count) / largest}%` } }),
-      h("div", { class: "secondary" }, describeAbortCause(cause)),
+      "ol",
+      {},
+      causes.map(cause => renderCause(cause, top[0].count)),
     );
   return h(
     "section",
     { class: "card abort-reasons", "data-key": "abort-reasons" },
     h("h3", {}, h("a", { href: "#/transactions?state=ABORTED" }, "Top abort reasons")),
-    causes.length === 0
-      ? h("p", { class: "secondary" }, "No transactions aborted.")
-      : h("ol", {}, causes.map(renderCause)),
+    top.length > 0 && renderList(top),
+    top.length + others === 0 &&
+      h("p", { class: "secondary" }, isComplete ? "No transactions aborted." : "The available data has no aborts."),
+    others > 0 &&
+      h(
+        "details",
+        { "data-key": "other causes" },
+        h("summary", {}, `Other causes: ${formatCount(others, "abort")}`),
+        renderList(abortCauses.slice(MAX_ABORT_CAUSES)),
+        uncounted > 0 && h("p", { class: "secondary" }, `Not counted by cause: ${formatCount(uncounted, "abort")}.`),
+      ),
+  );
+}
+
+function renderCause({ cause, count }, largest) {
+  return h(
+    "li",
+    { "data-key": cause },
+    h(
+      "div",
+      { class: "heading" },
+      h("a", { href: `#/transactions?${new URLSearchParams({ cause })}` }, h("code", {}, cause)),
+      h("strong", {}, count.toLocaleString("en")),
+    ),
+    h("div", { class: "bar", style: { width: `${(100 * count) / largest}%` } }),
+    h("div", { class: "secondary" }, describeAbortCause(cause)),
   );
 }
 

@@ -30,8 +30,18 @@ export class ApiError extends Error {
   }
 }
 
-export function setSecret(value) {
-  secret = value;
+export function hasSecret() {
+  return secret !== null;
+}
+
+/**
+ * Uses a secret from now on, provided that it has a role that may use the console.
+ *
+ * @throws ApiError if the coordinator does not accept it
+ */
+export async function signIn(candidate) {
+  await request("transactions?limit=1", undefined, candidate);
+  secret = candidate;
 }
 
 /**
@@ -40,10 +50,10 @@ export function setSecret(value) {
  * @param body the body of a POST request; omit it for a GET request
  * @throws ApiError if the request fails
  */
-export async function request(path, body) {
+export async function request(path, body, bearer = secret) {
   const headers = { Accept: "application/json, application/problem+json" };
-  if (secret !== null) {
-    headers.Authorization = `Bearer ${secret}`;
+  if (bearer !== null) {
+    headers.Authorization = `Bearer ${bearer}`;
   }
   const options = { headers, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
   if (body !== undefined) {
@@ -78,6 +88,11 @@ export async function requestOptional(path) {
     }
     return { failure: error.message, status: error.status };
   }
+}
+
+/** Awaits a search. Returns { rejection } instead of throwing if a filter is invalid, so that the form can stay. */
+export function catchInvalidFilter(search) {
+  return search.catch(error => (error.status === 400 ? { rejection: error } : Promise.reject(error)));
 }
 
 /** Sends a request that waits for a leader, whose absence must not hold back the rest of the page. */

@@ -3,7 +3,7 @@
 import { request } from "./api.js";
 import { formatCount, renderBadge, renderProperties } from "./components.js";
 import { h } from "./dom.js";
-import { renderGroupNotices } from "./group-health.js";
+import { confirmLeaders, renderGroupNotices } from "./group-health.js";
 
 const SLOTS = 16_384;
 const FAILOVER_BADGES = {
@@ -13,7 +13,7 @@ const FAILOVER_BADGES = {
 };
 
 export async function load() {
-  return request("cluster");
+  return confirmLeaders(await request("cluster"));
 }
 
 /** The layout comes from the leader of group 0, and takes seconds while there is none. */
@@ -58,7 +58,10 @@ function renderLayout(layout) {
     return [h("h2", {}, "Layout"), h("p", {}, "Loading…")];
   }
   if (layout.failure) {
-    return [h("h2", {}, "Layout"), h("p", { class: "notice warn" }, "The layout could not be loaded. ", layout.failure)];
+    return [
+      h("h2", {}, "Layout"),
+      h("p", { class: "notice warn" }, "The layout could not be loaded. ", layout.failure),
+    ];
   }
   const { settled, replicas, replicaChangesLeft, slotsToMove, slotMove, waitingFor, nodes, groups } = layout;
   const changing = replicaChangesLeft > 0 || slotsToMove > 0;

@@ -3,6 +3,7 @@
 import { isAbortable } from "./abort.js";
 import { h } from "./dom.js";
 import { isResolvable } from "./resolution.js";
+import { mayOperate } from "./user.js";
 
 const MAX_NAME_LENGTH = 40;
 
@@ -116,9 +117,10 @@ export function shorten(text, maxLength) {
 
 /** Renders the cause and the remedy. Where the remedy names the resolution route, it names the button instead. */
 export function renderCauseAndRemedy({ message, remedy }) {
+  const button = mayOperate() ? "the “Resolve…” button" : "the console, both of which need the role OPERATOR";
   return renderProperties([
     ["Cause", message],
-    ["What to do", remedy.replace(/POST \/v1\/transactions\/\w+\/resolution/, "the “Resolve…” button")],
+    ["What to do", remedy.replace(/POST \/v1\/transactions\/\w+\/resolution/, button)],
   ]);
 }
 
@@ -129,19 +131,22 @@ export function formatLabels({ labels }) {
     .join(" ");
 }
 
+/** Renders a button that opens the dialog for a change, unless the user may not make changes. */
+export function renderOperatorButton(attributes, ...children) {
+  return mayOperate() && h("button", { type: "button", ...attributes }, children);
+}
+
 export function renderResolveButton({ id, name }, branch) {
-  return h(
-    "button",
-    { type: "button", "data-action": "resolve", "data-transaction": id, "data-branch": branch },
+  return renderOperatorButton(
+    { "data-action": "resolve", "data-transaction": id, "data-branch": branch },
     "Resolve…",
     h("span", { class: "visually-hidden" }, ` ${branch ?? ""} in ${name ?? "transaction"} ${id.slice(-8)}`),
   );
 }
 
 export function renderAbortButton({ id, name }) {
-  return h(
-    "button",
-    { type: "button", "data-action": "abort", "data-transaction": id, "data-key": "abort" },
+  return renderOperatorButton(
+    { "data-action": "abort", "data-transaction": id, "data-key": "abort" },
     "Abort…",
     h("span", { class: "visually-hidden" }, ` ${name ?? "transaction"} ${id.slice(-8)}`),
   );

@@ -12,18 +12,29 @@ let lastOperatorName = "";
  * @param subject the noun for the change, such as "resolution"
  */
 export function renderAuditFields(subject, maxReasonLength, required = true) {
+  const name = renderField("input", { name: "by", required, maxlength: 64, value: lastOperatorName });
   return [
     caller === null
-      ? h("label", {}, "Your name", h("input", { name: "by", required, maxlength: 64, value: lastOperatorName }))
+      ? h("label", {}, "Your name", name)
       : h("p", {}, `The audit log will record this ${subject} under your name, `, h("strong", {}, caller), "."),
     h(
       "label",
       {},
       `Reason (${required ? "" : "optional, "}recorded in the audit log)`,
-      h("textarea", { name: "reason", required, maxlength: maxReasonLength, rows: 2 }),
+      renderField("textarea", { name: "reason", required, maxlength: maxReasonLength, rows: 2 }),
     ),
     h("div", { id: "dialog-error", role: "alert" }),
   ];
+}
+
+/** The attribute "required" alone accepts a text of spaces. */
+function renderField(tag, attributes) {
+  const field = h(tag, attributes);
+  field.addEventListener("input", () => {
+    const isBlank = field.required && !/[^\s\p{Cf}]/u.test(field.value);
+    field.setCustomValidity(isBlank ? "Enter a text for the audit log." : "");
+  });
+  return field;
 }
 
 /** Posts a change, and replaces the dialog's form with the rendered response. After a failure, the form remains. */

@@ -1,6 +1,14 @@
-/** Describes the groups that have no quorum, commit nothing, or could not elect a successor to their leader. */
+/** Describes the groups that have no quorum or no leader, commit nothing, or could not elect a successor. */
 
 import { h } from "./dom.js";
+
+/** Removes each leader that has not itself confirmed its role, because the survivors may still name a dead one. */
+export function confirmLeaders(cluster) {
+  const isConfirmed = ({ leader, replicas }) => replicas.some(({ node, role }) => node === leader && role === "LEADER");
+  return cluster.groups
+    ? { ...cluster, groups: cluster.groups.map(group => (isConfirmed(group) ? group : { ...group, leader: null })) }
+    : cluster;
+}
 
 /** A replica's role is known only if its node responds. */
 function lacksQuorum({ replicas }) {
@@ -18,11 +26,21 @@ function formatSubject(affected, groups) {
   return affected.length === 1 ? `Group ${affected[0].id}` : `Groups ${affected.map(({ id }) => id).join(", ")}`;
 }
 
-/** Returns the headline for groups without a quorum, or null. The groups of a failed request are stale. */
-export function formatLostQuorum({ groups = [], failure }) {
-  const affected = failure ? [] : groups.filter(lacksQuorum);
+/** The groups of a failed request are stale. */
+function formatLack({ groups = [], failure }, isAffected, lacking) {
+  const affected = failure ? [] : groups.filter(isAffected);
   const subject = formatSubject(affected, groups);
-  return affected.length > 0 ? `${subject} ${subject.startsWith("Groups") ? "have" : "has"} no quorum` : null;
+  return affected.length > 0 ? `${subject} ${subject.startsWith("Groups") ? "have" : "has"} no ${lacking}` : null;
+}
+
+/** Returns the headline for groups without a quorum, or null. */
+export function formatLostQuorum(cluster) {
+  return formatLack(cluster, lacksQuorum, "quorum");
+}
+
+/** Returns the headline for groups that have a quorum but no leader, or null. */
+export function formatMissingLeader(cluster) {
+  return formatLack(cluster, group => !group.leader && !lacksQuorum(group), "leader");
 }
 
 /** Returns the headline for groups whose leader commits nothing, or null. */
@@ -54,6 +72,13 @@ export function renderGroupNotices(cluster) {
         "Start the missing nodes, or repair the network. If a majority has lost its data, run ",
         h("code", {}, "assent backup create --allow-local"),
         " and restore that backup.",
+      ),
+    formatMissingLeader(cluster) &&
+      h(
+        "p",
+        { class: "notice bad", "data-key": "leader" },
+        "No transaction can commit without a leader. If the election takes more than a few seconds, check the ",
+        "connections between the Raft addresses.",
       ),
     !formatLostQuorum(cluster) &&
       formatStall(cluster) &&

@@ -5,6 +5,7 @@ import * as actionsPage from "./actions.js";
 import { requestOptional } from "./api.js";
 import * as clusterPage from "./cluster.js";
 import { h, patch } from "./dom.js";
+import { confirmLeaders } from "./group-health.js";
 import * as overviewPage from "./overview.js";
 import * as participantsPage from "./participants.js";
 import { openResolutionDialog } from "./resolution.js";
@@ -15,6 +16,7 @@ import { openSignInDialog } from "./secret.js";
 import { formatDuration, formatTime, now } from "./time.js";
 import * as transactionPage from "./transaction.js";
 import * as transactionsPage from "./transactions.js";
+import { loadUser, renderUser } from "./user.js";
 import * as waitsPage from "./waits.js";
 
 const REFRESH_INTERVAL_MILLIS = 5_000;
@@ -34,6 +36,7 @@ const DETAIL_PAGES = new Map([
 const main = document.getElementById("main");
 const dialog = document.getElementById("dialog");
 const freshness = document.getElementById("freshness");
+const user = document.getElementById("user");
 const announcement = document.getElementById("announcement");
 
 let route = parseRoute();
@@ -54,7 +57,7 @@ function parseRoute() {
   const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const [name, id] = path.split("/");
   const page = (id ? DETAIL_PAGES.get(name) : null) ?? PAGES.get(name) ?? overviewPage;
-  return { page, id, query: new URLSearchParams(query) };
+  return { page, name, id, query: new URLSearchParams(query) };
 }
 
 async function refresh() {
@@ -63,7 +66,11 @@ async function refresh() {
   const refreshId = latestRefreshId;
   void refreshDetails(refreshId);
   try {
-    const [cluster, data] = await Promise.all([requestOptional("cluster"), route.page.load(route)]);
+    const [cluster, data] = await Promise.all([
+      requestOptional("cluster").then(confirmLeaders),
+      route.page.load(route),
+      loadUser().then(() => patch(user, renderUser())),
+    ]);
     if (refreshId !== latestRefreshId) {
       return;
     }
@@ -110,19 +117,23 @@ function scheduleRefresh() {
 function render() {
   const { data, cluster, loadedAt } = snapshot;
   patch(freshness, [renderFreshness()]);
+  const isPaused = refreshStopped || document.hidden;
+  main.classList.toggle("stale", error !== null || isPaused);
   if (data !== null) {
     const title = route.page.getTitle(data, cluster);
-    document.title = `${error ? "No response" : title} · Assent`;
+    document.title = `${error ? "No response" : isPaused ? `Paused: ${title}` : title} · Assent`;
     patch(main, route.page.render(data, cluster, route, error === null ? 0 : loadedAt, details.data));
     announce(error ? `The data is stale. ${error.message}` : title);
   } else if (error?.isUnauthenticated) {
     patch(main, [h("h1", { tabindex: -1 }, "Sign-in required")]);
   } else if (error !== null) {
     const fieldErrors = error.problem?.errors ?? [];
+    const searchPage = route.id && `#/${route.name}`;
     patch(main, [
       h("h1", { tabindex: -1 }, "This page could not be loaded"),
       h("p", { class: "notice bad" }, error.message),
       fieldErrors.map(({ field, message }) => h("p", {}, `${field} ${message}`)),
+      searchPage && h("p", {}, h("a", { href: searchPage }, "Back to the search")),
     ]);
     announce(error.message);
   } else {
@@ -143,6 +154,9 @@ function renderFreshness() {
   const button = (action, text) => h("button", { type: "button", "data-action": action, "data-key": action }, text);
   if (error?.isUnauthenticated) {
     return h("p", {}, "This cluster requires authentication. ", button("signIn", "Sign in"));
+  }
+  if (error?.status === 403) {
+    return h("p", {}, "Your roles do not permit this page. ", button("signIn", "Sign in"));
   }
   if (error !== null && !error.isPermanent) {
     const links = (cluster.nodes ?? [])
@@ -184,6 +198,8 @@ const ACTIONS = {
     void refresh();
   },
   signIn: () => openSignInDialog(dialog),
+  // Reloading discards the secret, and all data that was loaded with it.
+  signOut: () => location.reload(),
   close: () => dialog.close(),
   abort: ({ dataset }) => openAbortDialog(dialog, findTransaction(dataset.transaction)),
   resolve: ({ dataset }) => openResolutionDialog(dialog, findTransaction(dataset.transaction), dataset.branch),
@@ -219,6 +235,7 @@ function focusHeading() {
 }
 
 window.addEventListener("hashchange", () => {
+  dialog.close(); // It belongs to the previous page.
   route = parseRoute();
   snapshot = { ...snapshot, data: null, loadedAt: 0 };
   details = { ...details, data: null };
@@ -228,9 +245,14 @@ window.addEventListener("hashchange", () => {
   void refresh().then(focusHeading);
 });
 
-document.addEventListener("visibilitychange", () =>
-  document.hidden ? scheduleRefresh() : refreshStopped || refresh(),
-);
+document.addEventListener("visibilitychange", () => {
+  if (document.hidden) {
+    scheduleRefresh();
+    render();
+  } else if (!refreshStopped) {
+    void refresh();
+  }
+});
 
 function highlightCurrentLink() {
   const [, name = ""] = location.hash.split(/[/?]/);

@@ -3,15 +3,12 @@
 import { renderActivity } from "./activity.js";
 import { request, requestFromLeaders, requestOptional } from "./api.js";
 import { formatAttention, formatCount, renderBadge, renderCauseAndRemedy, renderMissingData } from "./components.js";
-import { formatContradictions, renderContradictions } from "./contradictions.js";
+import { renderContradictions } from "./contradictions.js";
 import { h } from "./dom.js";
-import {
-  findFailedConnections,
-  formatBlockedFailover,
-  formatLostQuorum,
-  formatStall,
-  renderGroupNotices,
-} from "./group-health.js";
+import { renderGroupNotices } from "./group-health.js";
+import { findHeadlines, findSagasGap, hasTroubledSagas, withoutUncheckedGroups } from "./headlines.js";
+import { findImpairedNodes, findLostNodes } from "./node-health.js";
+import { findEndpointProblem, renderEndpointState, renderServiceProblems } from "./participants.js";
 import { loadResumptions, renderBlockedNotice } from "./resumptions.js";
 import { formatDuration, now, renderInstant } from "./time.js";
 import { renderTransactionTable } from "./transaction-table.js";
@@ -19,25 +16,28 @@ import { renderTransactionTable } from "./transaction-table.js";
 const SEARCH_LIMIT = 500;
 const ROWS_PER_CAUSE = 3;
 const SAGA_LIMIT = 50;
-const HEALTHY = "The cluster is healthy";
+const MAX_FURTHER_HEADLINES = 5;
 
 export async function load() {
-  const [result, participants, activity, actions, sagas, resumptions, contradictions] = await Promise.all([
-    search("ANY"),
-    requestOptional("participants"),
-    requestOptional("activity"),
-    requestFromLeaders("actions"),
-    requestFromLeaders(`sagas?attention=ANY&limit=${SAGA_LIMIT}`),
-    loadResumptions(),
-    requestOptional("cluster/contradictions"),
-  ]);
+  const [result, participants, activity, actions, sagas, resumptions, contradictions, measurements] = await Promise.all(
+    [
+      search("ANY"),
+      requestOptional("participants"),
+      requestOptional("activity"),
+      requestFromLeaders("actions"),
+      requestFromLeaders(`sagas?attention=ANY&limit=${SAGA_LIMIT}`),
+      loadResumptions(),
+      requestOptional("cluster/contradictions"),
+      requestOptional("cluster/measurements"),
+    ],
+  );
   const loadedIds = new Set(result.transactions.map(({ id }) => id));
   // Results are newest first. Many that wait for a failed participant must not hide the few that need an operator.
   for (const code of result.next ? ["HEURISTIC", "FORGOTTEN_BY_PARTICIPANT"] : []) {
     const { transactions } = await search(code);
     result.transactions.push(...transactions.filter(({ id }) => !loadedIds.has(id)));
   }
-  return { ...result, participants, activity, actions, sagas, resumptions, contradictions };
+  return { ...result, participants, activity, actions, sagas, resumptions, contradictions, measurements };
 }
 
 function search(attention) {
@@ -77,17 +77,20 @@ function findCauseStart({ branch, since }, truncated, { participants = [] }) {
 /** @param staleSince the time at which the data was loaded if a later refresh has failed, otherwise 0 */
 export function render(data, cluster, route, staleSince) {
   const causes = groupByCause(data);
+  const checked = withoutUncheckedGroups(cluster, data.measurements);
   return [
     h(
       "div",
       { class: "status-row" },
       renderSummary(data, causes, cluster, staleSince),
-      renderCoordinators(cluster),
-      renderParticipants(data.participants),
+      renderCard("Coordinators", "cluster", staleSince === 0 && renderCoordinators(checked)),
+      renderCard("Participants", "participants", staleSince === 0 && renderParticipants(data.participants)),
     ),
     renderContradictions(data.contradictions),
-    renderGroupNotices(cluster),
-    renderMissingData(data),
+    renderGroupNotices(checked),
+    renderNodeNotices(cluster, data.measurements),
+    renderGaps(data),
+    renderServiceProblems(data.participants.problems ?? []),
     renderActionsNotice(data.actions),
     renderSagasNotice(data.sagas),
     renderBlockedNotice(data.resumptions),
@@ -96,80 +99,13 @@ export function render(data, cluster, route, staleSince) {
   ];
 }
 
-/** Returns a one-line summary, which is also the title of the browser tab. */
+/** Returns the headline, which is also the title of the browser tab. */
 export function getTitle(data, cluster) {
-  const emergency = formatEmergency(data, cluster);
-  if (emergency) {
-    return emergency;
-  }
-  if (needsAttention(data)) {
-    return formatTroubled(data);
-  }
-  const hasFailure = [cluster, data.participants, data.actions, data.resumptions, data.contradictions].some(
-    ({ failure }) => failure,
-  );
-  if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas)) {
-    return "No problems found, but the data may be incomplete";
-  }
-  const unhealthy = [
-    ...cluster.nodes.filter(({ state }) => state !== "UP").map(({ id }) => id),
-    ...cluster.groups.filter(({ leader }) => !leader).map(({ id }) => `group ${id}`),
-    ...(findFailedConnections(cluster).length > 0 ? ["the Raft connections"] : []),
-    ...findUnhealthyEndpoints(data.participants).map(formatEndpoint),
-    ...(data.actions.reports?.length > 0 ? ["the actions"] : []),
-  ];
-  return unhealthy.length > 0 ? `No transactions are stuck, but check ${unhealthy.join(", ")}` : HEALTHY;
-}
-
-function formatEmergency({ contradictions }, cluster) {
-  return (
-    formatLostQuorum(cluster) ??
-    formatContradictions(contradictions) ??
-    formatStall(cluster) ??
-    formatBlockedFailover(cluster)
-  );
-}
-
-function needsAttention({ transactions, sagas, resumptions }) {
-  return transactions.length > 0 || hasTroubledSagas(sagas) || resumptions.blocked.length > 0;
-}
-
-/** A page that is not the last can be empty while sagas are held. */
-function hasTroubledSagas({ sagas = [], next }) {
-  return sagas.length > 0 || Boolean(next);
-}
-
-/** Counts the transactions and the sagas that need attention, as in "2 transactions and 1 saga need attention". */
-function formatTroubled({ transactions, next, sagas: { sagas = [], next: nextSagas }, resumptions }) {
-  const sagaCount = new Set([...sagas, ...resumptions.blocked].map(({ id }) => id)).size;
-  const subject = [
-    transactions.length > 0 && `${next ? "more than " : ""}${formatCount(transactions.length, "transaction")}`,
-    sagaCount > 0 && `${nextSagas ? "at least " : ""}${formatCount(sagaCount, "saga")}`,
-    sagaCount === 0 && nextSagas && "some sagas",
-  ]
-    .filter(Boolean)
-    .join(" and ");
-  const verb = /^\D*1 (transaction|saga)$/.test(subject) ? "needs" : "need";
-  return `${subject[0].toUpperCase()}${subject.slice(1)} ${verb} attention`;
-}
-
-/** Returns why sagas may be missing, if they may. */
-function findSagasGap({ failure, missingGroups = [] }) {
-  return missingGroups.length > 0 ? `No leader responded for group ${missingGroups.join(", ")}.` : (failure ?? null);
-}
-
-function findUnhealthyEndpoints({ participants = [] }) {
-  return participants.filter(({ state }) => state === "DOWN" || state === "SLOW");
-}
-
-function formatEndpoint({ participants, endpoint }) {
-  return participants.join(", ") || endpoint;
+  return findHeadlines(data, cluster)[0].title;
 }
 
 function renderSummary(data, causes, cluster, staleSince) {
-  const title = getTitle(data, cluster);
-  const isHealthy = title === HEALTHY;
-  const isBad = needsAttention(data) || formatEmergency(data, cluster) !== null;
+  const [{ title, tone }, ...further] = findHeadlines(data, cluster);
   const since = causes[0]?.since;
   if (staleSince !== 0) {
     return h(
@@ -179,13 +115,42 @@ function renderSummary(data, causes, cluster, staleSince) {
       h("p", {}, `${formatDuration(now() - staleSince)} ago: ${title}.`),
     );
   }
+  const omitted = further.length - MAX_FURTHER_HEADLINES;
   return h(
     "div",
-    { class: `summary ${isHealthy ? "good" : isBad ? "bad" : "warn"}` },
+    { class: `summary ${tone}` },
     h("h1", { tabindex: -1 }, title),
-    since && h("p", {}, `The longest wait is ${formatDuration(now() - Date.parse(since))}.`),
-    isHealthy && h("p", {}, "No transactions need attention."),
+    further.length > 0 &&
+      h(
+        "ul",
+        {},
+        further.slice(0, MAX_FURTHER_HEADLINES).map(headline => h("li", {}, headline.title)),
+        omitted > 0 && h("li", {}, formatCount(omitted, "further problem")),
+      ),
+    since && h("p", {}, `The longest wait of a transaction is ${formatDuration(now() - Date.parse(since))}.`),
+    tone === "good" && h("p", {}, "No transactions need attention."),
   );
+}
+
+function renderNodeNotices(cluster, measurements) {
+  const renderNotice = ({ title, remedy }, tone) =>
+    h("p", { class: `notice ${tone}`, "data-key": title }, `${title}. ${remedy}`);
+  return [
+    findLostNodes(cluster, measurements).map(problem => renderNotice(problem, "bad")),
+    findImpairedNodes(cluster, measurements).map(problem => renderNotice(problem, "warn")),
+    renderMissingData({ failure: measurements.failure }),
+  ];
+}
+
+/** A node that is down is missing from every response, and is named once. */
+function renderGaps({ missing, participants, measurements }) {
+  const gaps = [...missing];
+  for (const gap of [participants, measurements].flatMap(response => response.missing ?? [])) {
+    if (!gaps.some(({ node }) => node === gap.node)) {
+      gaps.push(gap);
+    }
+  }
+  return renderMissingData({ missing: gaps });
 }
 
 function renderActionsNotice({ reports = [], failure }) {
@@ -240,34 +205,63 @@ function renderCause({ key, affected, attention, since }, truncated) {
   );
 }
 
-function renderCoordinators(cluster) {
-  const { nodes = [], groups = [], failure } = cluster;
+/** @param content false if the page is stale */
+function renderCard(title, page, content) {
   return h(
     "section",
-    { class: "card", "data-key": "coordinators" },
-    h("h2", {}, h("a", { href: "#/cluster" }, "Coordinators")),
-    failure
-      ? renderMissingData(cluster)
-      : h(
-          "ul",
-          { class: "inline" },
-          nodes.map(({ id, state }) => h("li", {}, `${id} `, renderBadge(state))),
-        ),
-    groups.filter(({ leader }) => !leader).map(({ id }) => h("p", {}, renderBadge(`group ${id} has no leader`, "bad"))),
+    { class: "card", "data-key": title.toLowerCase() },
+    h("h2", {}, h("a", { href: `#/${page}` }, title)),
+    content || h("p", {}, "Unknown."),
   );
 }
 
-function renderParticipants(participants) {
-  const unhealthy = findUnhealthyEndpoints(participants);
-  return h(
-    "section",
-    { class: "card", "data-key": "participants" },
-    h("h2", {}, h("a", { href: "#/participants" }, "Participants")),
-    participants.failure
-      ? renderMissingData(participants)
-      : unhealthy.map(endpoint =>
-          h("p", { "data-key": endpoint.endpoint }, `${formatEndpoint(endpoint)} `, renderBadge(endpoint.state)),
-        ),
-    !participants.failure && unhealthy.length === 0 && h("p", {}, "No known problems."),
+function renderCoordinators(cluster) {
+  const { nodes, groups, failure } = cluster;
+  if (failure) {
+    return renderMissingData(cluster);
+  }
+  return [
+    h(
+      "ul",
+      { class: "inline" },
+      nodes.map(({ id, state }) => h("li", {}, `${id} `, renderBadge(state))),
+    ),
+    renderLeaders(groups),
+    groups.filter(({ leader }) => !leader).map(({ id }) => h("p", {}, renderBadge(`group ${id} has no leader`, "bad"))),
+  ];
+}
+
+function renderLeaders(groups) {
+  const byLeader = Map.groupBy(
+    groups.filter(({ leader }) => leader),
+    ({ leader }) => leader,
   );
+  const leaders = [...byLeader].map(([id, led]) =>
+    groups.length > 1 ? `${id} (${formatCount(led.length, "group")})` : id,
+  );
+  return leaders.length > 0 && h("p", {}, leaders.length > 1 ? "Leaders: " : "Leader: ", leaders.sort().join(", "));
+}
+
+function renderParticipants(view) {
+  if (view.failure) {
+    return renderMissingData(view);
+  }
+  const problems = view.problems ?? [];
+  const troubled = view.participants.filter(
+    endpoint => endpoint.state === "DOWN" || endpoint.state === "SLOW" || findEndpointProblem(endpoint, problems),
+  );
+  const named = new Set(troubled.flatMap(({ endpoint, participants }) => [endpoint, ...participants]));
+  const unlisted = new Set(problems.map(({ service }) => service).filter(service => !named.has(service)));
+  return [
+    troubled.map(endpoint =>
+      h(
+        "p",
+        { "data-key": endpoint.endpoint },
+        `${endpoint.participants.join(", ") || endpoint.endpoint} `,
+        renderEndpointState(endpoint, problems),
+      ),
+    ),
+    [...unlisted].map(service => h("p", {}, `${service} `, renderBadge("has a problem", "bad"))),
+    troubled.length + unlisted.size === 0 && h("p", {}, "No known problems."),
+  ];
 }

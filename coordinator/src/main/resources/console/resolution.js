@@ -22,14 +22,16 @@ function findUnresolvedBranches({ outcome, branches, heuristics }) {
 export function openResolutionDialog(dialog, transaction, branch) {
   dialog.replaceChildren(renderForm(transaction, branch));
   const form = dialog.querySelector("form");
-  const showConsequences = () =>
-    patch(dialog.querySelector("#consequences"), renderConsequences(transaction, new FormData(form)));
-  form.addEventListener("input", showConsequences);
+  const update = () => {
+    patch(form.querySelector("fieldset"), renderOutcomeOptions(transaction, form.elements.branch.value));
+    patch(form.querySelector("#consequences"), renderConsequences(transaction, new FormData(form)));
+  };
+  form.addEventListener("input", update);
   form.addEventListener("submit", event => {
     event.preventDefault();
     void submit(dialog, transaction, form);
   });
-  showConsequences();
+  update();
   dialog.showModal();
 }
 
@@ -41,13 +43,7 @@ function renderForm(transaction, branch) {
     h("h2", { id: "dialog-title" }, "Resolve a branch"),
     h("p", {}, `${transaction.name ?? "Transaction"} `, h("span", { class: "id" }, transaction.id)),
     h("label", {}, "Branch", h("select", { name: "branch", required: true }, options)),
-    h(
-      "fieldset",
-      {},
-      h("legend", {}, "Current state of the participant's data"),
-      renderOutcomeOption("COMMITTED", "it contains the changes of this transaction"),
-      renderOutcomeOption("ABORTED", "it does not contain the changes"),
-    ),
+    h("fieldset", {}),
     h("div", { id: "consequences", class: "notice warn", "aria-live": "polite" }),
     renderAuditFields("resolution", 1024),
     h(
@@ -59,10 +55,20 @@ function renderForm(transaction, branch) {
   );
 }
 
+/** A branch of an aborted transaction can have committed only heuristically. */
+function renderOutcomeOptions({ outcome, heuristics }, branch) {
+  const mayHaveCommitted = outcome !== "ABORTED" || heuristics.some(report => report.branch === branch);
+  return [
+    h("legend", {}, "Current state of the participant's data"),
+    mayHaveCommitted && renderOutcomeOption("COMMITTED", "it contains the changes of this transaction"),
+    renderOutcomeOption("ABORTED", "it does not contain the changes"),
+  ];
+}
+
 function renderOutcomeOption(value, description) {
   return h(
     "label",
-    { class: "choice" },
+    { class: "choice", "data-key": value },
     h("input", { type: "radio", name: "outcome", value, required: true }),
     h("span", {}, h("strong", {}, value), `: ${description}`),
   );

@@ -1,6 +1,6 @@
 /** Components that the saga pages and their dialog share. */
 
-import { renderBadge } from "./components.js";
+import { renderBadge, renderOperatorButton } from "./components.js";
 import { h } from "./dom.js";
 
 /** The link of a step of Assent's SDK names the participant and the step. */
@@ -51,10 +51,8 @@ export function formatStepName({ url }) {
 
 /** Renders a button that opens the dialog for an intervention in the saga, or in one of its steps. */
 export function renderInterventionButton(intervention, text, step) {
-  return h(
-    "button",
+  return renderOperatorButton(
     {
-      type: "button",
       "data-action": "intervene",
       "data-intervention": intervention,
       "data-step": step?.number,

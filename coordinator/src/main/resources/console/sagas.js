@@ -1,15 +1,16 @@
 /** The saga search page. */
 
-import { request } from "./api.js";
+import { catchInvalidFilter, request } from "./api.js";
 import { renderBadge, renderMissingData, renderRecordLink, renderTable } from "./components.js";
 import { h } from "./dom.js";
 import { loadResumptions, renderResumptions } from "./resumptions.js";
 import { formatCancelCause, formatSagaAttention, formatSagaName, renderSagaState } from "./saga-components.js";
 import {
-  readFilters,
+  buildUrl,
   renderAgeSelect,
   renderInput,
   renderPaging,
+  renderRejection,
   renderSearchForm,
   renderSelect,
   withCursor,
@@ -21,6 +22,7 @@ const ATTENTION_CODES = ["ANY", "FAILED", "STUCK", "HELD"];
 
 /** One request examines a limited number of sagas, so a page can be empty although older sagas match. */
 const MAX_REQUESTS = 10;
+const MAX_PAGE_SIZE = 500;
 
 const COLUMNS = [
   ["Saga", saga => renderRecordLink("sagas", saga.id, formatSagaName(saga))],
@@ -31,16 +33,29 @@ const COLUMNS = [
 ];
 
 export async function load({ query }) {
-  const [page, resumptions] = await Promise.all([search(query), loadResumptions()]);
+  const [page, resumptions] = await Promise.all([catchInvalidFilter(search(query)), loadResumptions()]);
   return { ...page, resumptions };
 }
 
 async function search(query) {
-  let page = await request(`sagas?${query}`);
+  let page = await requestPage(query);
   for (let requests = 1; requests < MAX_REQUESTS && isSkippable(page); requests++) {
-    page = await request(`sagas?${withCursor(query, page.next)}`);
+    page = await requestPage(withCursor(query, page.next));
   }
   return page;
+}
+
+/** The API has no filter for a part of an ID, so the console applies that one. */
+async function requestPage(query) {
+  const part = query.get("id");
+  if (part === null) {
+    return request(`sagas?${query}`);
+  }
+  const filters = new URLSearchParams(query);
+  filters.delete("id");
+  filters.set("limit", MAX_PAGE_SIZE);
+  const page = await request(`sagas?${filters}`);
+  return { ...page, sagas: page.sagas.filter(({ id }) => id.includes(part)) };
 }
 
 function isSkippable({ sagas, next, missingGroups }) {
@@ -51,25 +66,31 @@ export function getTitle() {
   return "Sagas";
 }
 
-export function render({ sagas, next, missingGroups, resumptions }, cluster, { query }) {
-  const missing = missingGroups.map(group => ({ node: `Group ${group}`, reason: "Its leader did not respond." }));
+export function render(data, cluster, { query }) {
   return [
     h("h1", { tabindex: -1 }, getTitle()),
     renderSearchForm(
       query,
-      renderInput(query, "id", "ID", "saga ID or URL"),
+      renderInput(query, "id", "ID", "the ID, its end, or the URL"),
       renderSelect(query, "attention", "Needs attention", ATTENTION_CODES),
       renderSelect(query, "phase", "Phase", PHASES),
       renderInput(query, "name", "Name", "trip"),
       renderInput(query, "key", "Key", "ORDER-1001"),
       renderAgeSelect(query, "In its phase for over"),
     ),
+    data.rejection ? renderRejection(data.rejection) : renderResults(data, query),
+    renderResumptions(data.resumptions),
+  ];
+}
+
+function renderResults({ sagas, next, missingGroups }, query) {
+  const missing = missingGroups.map(group => ({ node: `Group ${group}`, reason: "Its leader did not respond." }));
+  return [
     renderMissingData({ missing }),
     sagas.length === 0
       ? h("p", {}, next ? "No sagas match so far, but older ones may." : "No open or recently finished sagas match.")
       : h("div", { class: "card", "data-key": "results" }, renderTable(COLUMNS, sagas)),
     renderPaging("sagas", query, next),
-    renderResumptions(resumptions),
   ];
 }
 
@@ -81,12 +102,7 @@ function renderState({ state, attention, cancelCause }) {
   ];
 }
 
-/**
- * Returns the URL of the search results, or that of the saga if the form contains an ID. Of a saga's own URL it keeps
- * only the ID, because the rest permits ending the saga and must not enter the browser's history.
- */
+/** Keeps only the ID of a saga's URL, because the rest permits ending the saga and must not enter the history. */
 export function buildSearchUrl(form) {
-  const query = readFilters(form);
-  const text = query.get("id");
-  return text ? `#/sagas/${encodeURIComponent(/[0-9a-f]{44,}/.exec(text)?.[0] ?? text)}` : `#/sagas?${query}`;
+  return buildUrl("sagas", form, /[0-9a-f]{44,}/);
 }

@@ -61,10 +61,39 @@ export function renderAgeSelect(query, label) {
   return renderSelect(query, "olderThan", label, Object.keys(AGES), AGES);
 }
 
+/** Removes invisible characters at both ends, and the quotation marks around a value that was copied from a command. */
+function clean(text) {
+  return text
+    .replace(/^[\s\p{Cf}]+|[\s\p{Cf}]+$/gu, "")
+    .replace(/^[\p{Quotation_Mark}`](.*)[\p{Quotation_Mark}`]$/u, "$1");
+}
+
+/**
+ * Returns the URL of the search results. An ID replaces all other filters, and a complete one leads to its own page.
+ *
+ * @param completeId matches a complete ID. Any text around it, such as the rest of a URL, is dropped
+ */
+export function buildUrl(page, form, completeId) {
+  const query = readFilters(form);
+  const text = query.get("id")?.toLowerCase();
+  if (!text) {
+    return `#/${page}?${query}`;
+  }
+  const id = completeId.exec(text)?.[0];
+  // A list shows a name, an ellipsis and the end of the ID.
+  const part = text.replace(/^.*(…|\.\.\.)(?=.)/, "").replace(/(…|\.\.\.)$/, "");
+  return id ? `#/${page}/${id}` : `#/${page}?${new URLSearchParams({ id: part })}`;
+}
+
+/** Renders the coordinator's reason for rejecting a search. */
+export function renderRejection({ message }) {
+  return h("p", { class: "notice bad", role: "alert" }, message);
+}
+
 /** Returns the fields of a search form that have a value. */
-export function readFilters(form) {
+function readFilters(form) {
   const filters = [...new FormData(form)]
-    .map(([name, value]) => [name, value.trim()])
+    .map(([name, value]) => [name, clean(value)])
     .filter(([, value]) => value !== "")
     .map(([name, value]) => [name, form.elements[name].type === "datetime-local" ? `${value}:00Z` : value]);
   return new URLSearchParams(filters);

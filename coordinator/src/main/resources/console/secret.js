@@ -1,7 +1,34 @@
 /** The sign-in dialog. */
 
-import { request, setSecret } from "./api.js";
+import { signIn } from "./api.js";
 import { h } from "./dom.js";
+
+/** The syntax of a bearer token. A browser refuses to send some of the other characters. */
+const SYNTAX = /^[A-Za-z0-9._~+/-]+=*$/;
+
+const INVALID_SYNTAX = "A secret or token has only letters, digits and the characters -._~+/=. Copy it again.";
+
+/** Removes the additions of a chat, a document or a terminal, none of which can be part of a secret. */
+function clean(pasted) {
+  return pasted
+    .replace(/[\p{Quotation_Mark}\p{Cf}`]/gu, "")
+    .replace(/^\s*(Authorization:\s*)?Bearer\s/i, "")
+    .replace(/\s/g, "");
+}
+
+/** Returns null if the coordinator has accepted the secret, and otherwise the reason. */
+async function trySecret(secret) {
+  if (!SYNTAX.test(secret)) {
+    return INVALID_SYNTAX;
+  }
+  try {
+    await signIn(secret);
+    return null;
+  } catch (error) {
+    const isToken = secret.split(".").length === 3; // The coordinator explains why it rejects a token.
+    return error.isUnauthenticated && !isToken ? "The coordinator rejected this secret." : error.message;
+  }
+}
 
 /** Opens the dialog, which closes when the coordinator accepts the secret. */
 export function openSignInDialog(dialog) {
@@ -18,7 +45,7 @@ export function openSignInDialog(dialog) {
       h("code", {}, "assent.security.secret"),
       ".",
     ),
-    h("p", {}, "The secret is discarded when you close or reload this tab."),
+    h("p", {}, "The secret is discarded when you sign out, or close or reload this tab."),
     h("label", {}, "Secret", input),
     errorMessage,
     h(
@@ -30,15 +57,12 @@ export function openSignInDialog(dialog) {
   );
   form.addEventListener("submit", async event => {
     event.preventDefault();
-    setSecret(input.value.trim());
-    try {
-      await request("transactions?limit=1"); // Also verifies that the secret has a role that may use the console.
-      dialog.close();
-    } catch (error) {
-      const isToken = input.value.split(".").length === 3; // The coordinator explains why it rejects a token.
-      errorMessage.textContent =
-        error.isUnauthenticated && !isToken ? "The coordinator rejected this secret." : error.message;
+    const failure = await trySecret(clean(input.value));
+    if (failure) {
+      errorMessage.textContent = failure;
       input.select();
+    } else if (form.isConnected) {
+      dialog.close();
     }
   });
   dialog.replaceChildren(form);

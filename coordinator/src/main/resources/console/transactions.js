@@ -1,13 +1,14 @@
 /** The transaction search page. */
 
-import { request } from "./api.js";
+import { catchInvalidFilter, request } from "./api.js";
 import { renderMissingData } from "./components.js";
 import { h } from "./dom.js";
 import {
-  readFilters,
+  buildUrl,
   renderAgeSelect,
   renderInput,
   renderPaging,
+  renderRejection,
   renderSearchForm,
   renderSelect,
   renderTimeInput,
@@ -29,7 +30,7 @@ const ATTENTION_CODES = [
 ];
 
 export async function load({ query }) {
-  return request(`transactions?${query}`);
+  return catchInvalidFilter(request(`transactions?${query}`));
 }
 
 export function getTitle() {
@@ -37,10 +38,16 @@ export function getTitle() {
 }
 
 export function render(data, cluster, { query }) {
-  const { transactions, next } = data;
   return [
     h("h1", { tabindex: -1 }, getTitle()),
     renderForm(query),
+    data.rejection ? renderRejection(data.rejection) : renderResults(data, query),
+  ];
+}
+
+function renderResults(data, query) {
+  const { transactions, next } = data;
+  return [
     renderMissingData(data),
     transactions.length === 0
       ? h("p", {}, "No open or recently finished transactions match.")
@@ -52,13 +59,13 @@ export function render(data, cluster, { query }) {
 function renderForm(query) {
   return renderSearchForm(
     query,
-    renderInput(query, "id", "ID", "full transaction ID"),
+    renderInput(query, "id", "ID", "the ID or its end"),
     renderSelect(query, "attention", "Needs attention", ATTENTION_CODES),
     renderSelect(query, "state", "State", STATES),
     renderInput(query, "participant", "Participant", "bank-b"),
     renderInput(query, "name", "Name", "transfer"),
     renderInput(query, "initiator", "Initiator", "shop"),
-    renderInput(query, "label", "Label", "order:17"),
+    renderInput(query, "label", "Label", "order:17, or only 17"),
     renderInput(query, "cause", "Abort cause", "stock: 409"),
     renderAgeSelect(query, "Older than"),
     renderTimeInput(query, "from", "Started from"),
@@ -66,8 +73,6 @@ function renderForm(query) {
   );
 }
 
-/** Returns the URL of the search results, or that of the transaction if the form contains an ID. */
 export function buildSearchUrl(form) {
-  const query = readFilters(form);
-  return query.has("id") ? `#/transactions/${encodeURIComponent(query.get("id"))}` : `#/transactions?${query}`;
+  return buildUrl("transactions", form, /\b[0-9a-v]{40}\b/);
 }

@@ -50,7 +50,7 @@ class ConsoleFailoverIT {
 
             browser.read("window.fetch = originalFetch");
             nodes.stop(3);
-            browser.awaitText("No problems found, but the data may be incomplete");
+            browser.awaitText("Coordinator n3 does not respond");
             nodes.stop(2);
             browser.awaitText("The cluster has no quorum");
             browser.saveScreenshots("overview-no-quorum");

@@ -269,6 +269,13 @@ class ConsoleSagasIT {
         browser.open(lra.api().url() + "/console/#/sagas?attention=HELD");
         browser.awaitText("Held after a restore");
         browser.tabTo("id");
+        browser.type("…" + released.replaceFirst(".*?[0-9a-f]{36}([0-9a-f]{8}).*", "$1"));
+        browser.press("Enter");
+        await().atMost(Lra.TIMEOUT)
+                .until(() -> browser.read("document.querySelectorAll('tbody tr').length")
+                        .equals("1"));
+        assertThat(browser.read("location.hash")).matches("#/sagas\\?id=[0-9a-f]{8}");
+        browser.tabTo("id");
         browser.type(released);
         browser.press("Enter");
         browser.awaitText("suspended while the saga is held");
