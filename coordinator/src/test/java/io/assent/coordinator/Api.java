@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.StreamSupport;
+import javax.net.ssl.SSLContext;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -25,8 +26,7 @@ final class Api {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
-    private final HttpClient client =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient client;
     private final String url;
     private final boolean validating;
 
@@ -34,8 +34,18 @@ final class Api {
         this(port, true);
     }
 
+    /** Creates a client for a coordinator that serves TLS. */
+    Api(URI url, SSLContext tls) {
+        this(url.toString(), HttpClient.newBuilder().sslContext(tls), true);
+    }
+
     private Api(int port, boolean validating) {
-        this.url = "http://127.0.0.1:" + port;
+        this("http://127.0.0.1:" + port, HttpClient.newBuilder(), validating);
+    }
+
+    private Api(String url, HttpClient.Builder client, boolean validating) {
+        this.client = client.version(HttpClient.Version.HTTP_1_1).build();
+        this.url = url;
         this.validating = validating;
     }
 

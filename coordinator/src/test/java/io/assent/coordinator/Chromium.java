@@ -15,6 +15,7 @@ import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -51,26 +52,27 @@ final class Chromium implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Starts the browser with a new profile in the given directory. */
-    Chromium(Path program, Path profile) throws IOException {
-        process = Watchdog.start(new ProcessBuilder(
-                        program.toString(),
-                        "--headless",
-                        // The browser loads only our pages, and the sandbox does not work as root.
-                        "--no-sandbox",
-                        "--disable-gpu",
-                        "--hide-scrollbars",
-                        "--disable-dev-shm-usage",
-                        "--no-first-run",
-                        "--disable-background-networking",
-                        "--disable-component-update",
-                        "--disable-sync",
-                        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-                        "--remote-debugging-port=0",
-                        "--user-data-dir=" + profile,
-                        "about:blank")
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD));
+    /** Starts the browser with a new profile in the given directory, and with additional options. */
+    Chromium(Path program, Path profile, String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                program.toString(),
+                "--headless",
+                // The browser loads only our pages, and the sandbox does not work as root.
+                "--no-sandbox",
+                "--disable-gpu",
+                "--hide-scrollbars",
+                "--disable-dev-shm-usage",
+                "--no-first-run",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-sync",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--remote-debugging-port=0",
+                "--user-data-dir=" + profile));
+        command.addAll(List.of(options));
+        command.add("about:blank");
+        process = Watchdog.start(
+                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD));
         Path port = profile.resolve("DevToolsActivePort");
         await("the browser's port").atMost(TIMEOUT).until(() -> Files.exists(port) && lines(port) > 1);
         HttpClient client = HttpClient.newHttpClient();
@@ -176,6 +178,20 @@ final class Chromium implements AutoCloseable {
 
     void awaitText(String text) {
         await().atMost(TIMEOUT).untilAsserted(() -> assertThat(text()).contains(text));
+    }
+
+    /** Waits until an element contains all texts. The page refreshes every second meanwhile, instead of every five. */
+    void awaitAfterRefresh(String selector, String... texts) {
+        read("""
+                window.usualTimeout ??= setTimeout.bind(window),
+                window.setTimeout = (task, millis) => usualTimeout(task, task.name === 'refresh' ? 1000 : millis),
+                document.dispatchEvent(new Event('visibilitychange'))""");
+        try {
+            await().atMost(TIMEOUT.multipliedBy(2))
+                    .untilAsserted(() -> assertThat(textOf(selector)).contains(texts));
+        } finally {
+            read("window.setTimeout = usualTimeout");
+        }
     }
 
     /** Presses a key by its name, or the space bar. */

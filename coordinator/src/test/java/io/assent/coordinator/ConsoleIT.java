@@ -316,7 +316,7 @@ class ConsoleIT {
                 window.originalFetch = fetch,
                 window.fetch = (url, options) => url.pathname.endsWith('/sagas')
                     ? Promise.resolve(Response.json({sagas: [{id: 'a'}, {id: 'b'}]})) : originalFetch(url, options)""");
-        awaitAfterRefresh("h1", "1 transaction and 2 sagas need attention");
+        browser.awaitAfterRefresh("h1", "1 transaction and 2 sagas need attention");
         browser.read("window.fetch = originalFetch");
     }
 
@@ -386,19 +386,12 @@ class ConsoleIT {
             nodes.api(1).post("/v1/cluster/nodes/n3/drain", "", BEARER).expect(202);
         });
 
-        awaitAfterRefresh("[data-key=layout]", "✓ settled", "2 groups");
-        awaitAfterRefresh("[data-key=\"group 1\"]", "50% (8,192 slots)", "n1", "n2");
+        browser.awaitAfterRefresh("[data-key=layout]", "✓ settled", "2 groups");
+        browser.awaitAfterRefresh("[data-key=\"group 1\"]", "50% (8,192 slots)", "n1", "n2");
         assertThat(browser.textOf("[data-key=n3]")).containsSubsequence("DRAINED", "Hosts", "no group");
         assertThat(browser.textOf("[data-key=n1]")).containsSubsequence("ACTIVE", "Hosts", "groups 0, 1");
         browser.saveScreenshots("cluster");
         browser.assertFitsANarrowWindow();
-    }
-
-    private void awaitAfterRefresh(String selector, String... texts) {
-        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
-            browser.read("document.dispatchEvent(new Event('visibilitychange'))");
-            assertThat(browser.textOf(selector)).contains(texts);
-        });
     }
 
     /** Replaces the page's requests for the layout, to hold a response back and to show a step that passes quickly. */
@@ -448,5 +441,8 @@ class ConsoleIT {
 
         browser.awaitText("The current status is unknown");
         assertThat(browser.text()).contains("Last updated", "Other coordinators: n2 n3");
+        assertThat(browser.textOf("[data-key=coordinators]"))
+                .contains("Unknown.")
+                .doesNotContain("UP");
     }
 }

@@ -17,7 +17,7 @@ import org.springframework.context.support.GenericApplicationContext;
 final class ThreeNodes implements AutoCloseable {
 
     /** A garbage collection pauses all three nodes, sometimes for over a second, and must not cause an election. */
-    private static final List<String> SLOW_ELECTIONS = List.of(
+    static final List<String> SLOW_ELECTIONS = List.of(
             "--assent.raft.election.timeout-min=3s",
             "--assent.raft.election.timeout-max=5s",
             "--assent.raft.election.step-down-wait=10s");
