@@ -119,6 +119,7 @@ class ApiDescriptionTest {
                         "getContradictions",
                         "getParticipants",
                         "getActivity",
+                        "getCaller",
                         "getCluster",
                         "changeCluster",
                         "getLayout",
