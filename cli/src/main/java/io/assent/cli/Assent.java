@@ -9,13 +9,18 @@ import io.assent.cli.change.ResizeCommand;
 import io.assent.cli.change.TransferLeaderCommand;
 import io.assent.cli.change.WaitCommand;
 import io.assent.cli.dev.DevCommand;
+import io.assent.cli.dump.DumpCommand;
 import io.assent.cli.lost.LostCommitsCommand;
+import io.assent.cli.mark.ListMarksCommand;
+import io.assent.cli.mark.MarkCommand;
 import io.assent.cli.options.DurationConverter;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.pause.PauseCommand;
 import io.assent.cli.prepared.PreparedBranchesCommand;
+import io.assent.cli.recovery.PrepareRecoveryCommand;
+import io.assent.cli.recovery.RecoverCommand;
 import io.assent.cli.sagas.InterventionCommand;
 import io.assent.cli.sagas.ListSagasCommand;
 import io.assent.cli.sagas.ShowSagaCommand;
@@ -92,6 +97,7 @@ public final class Assent {
                 .addSubcommand(new WaitCommand(options))
                 .addSubcommand(group(
                         "backup", "Create and verify backups.", new CreateCommand(options), new VerifyCommand(options)))
+                .addSubcommand(databaseCommands())
                 .addSubcommand(new PauseCommand(options))
                 .addSubcommand(new PreparedBranchesCommand(options))
                 .addSubcommand(new LostCommitsCommand(options))
@@ -118,6 +124,17 @@ public final class Assent {
                 new InterventionCommand.Settle(options),
                 new InterventionCommand.Close(options),
                 new InterventionCommand.Release(options));
+    }
+
+    private CommandLine databaseCommands() {
+        return group(
+                "databases",
+                "Back up the services' databases at one instant, and recover them.",
+                new DumpCommand(options),
+                new MarkCommand(options),
+                new ListMarksCommand(options),
+                new PrepareRecoveryCommand(options),
+                new RecoverCommand(options));
     }
 
     private static CommandLine group(String name, String description, Object... commands) {

@@ -15,14 +15,14 @@ import java.util.Objects;
 import java.util.Set;
 
 /** A directory that only its owner can read, and that gets its final name only when it is complete and synced. */
-final class StagingDirectory implements AutoCloseable {
+public final class StagingDirectory implements AutoCloseable {
 
     private final Path target;
     private final Path parent;
     private final Path staging;
     private final Set<Path> files = new HashSet<>();
 
-    StagingDirectory(Path directory) throws IOException {
+    public StagingDirectory(Path directory) throws IOException {
         target = directory.toAbsolutePath();
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw new CommandException(
@@ -35,14 +35,14 @@ final class StagingDirectory implements AutoCloseable {
     }
 
     /** Returns the path for a file. Unless it is published, the file is deleted, even if a signal ends the process. */
-    Path file(String name) {
+    public Path file(String name) {
         Path file = staging.resolve(name);
         files.add(file);
         file.toFile().deleteOnExit();
         return file;
     }
 
-    void publish() throws IOException {
+    public void publish() throws IOException {
         boolean posix = staging.getFileSystem().supportedFileAttributeViews().contains("posix");
         for (Path file : files) {
             if (Files.exists(file)) {

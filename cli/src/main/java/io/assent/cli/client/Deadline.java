@@ -15,6 +15,11 @@ public record Deadline(long nanos) {
         return nanos - System.nanoTime() <= 0;
     }
 
+    /** Returns the time until the deadline, or zero if it has passed. */
+    public Duration remaining() {
+        return Duration.ofNanos(Math.max(0, nanos - System.nanoTime()));
+    }
+
     /** Returns the given time, or the time until the deadline if that is shorter. */
     Duration limit(Duration time) {
         return Duration.ofNanos(Math.clamp(nanos - System.nanoTime(), 0, time.toNanos()));
@@ -29,7 +34,7 @@ public record Deadline(long nanos) {
         }
     }
 
-    static CommandException interrupted() {
+    public static CommandException interrupted() {
         Thread.currentThread().interrupt();
         return new CommandException(ExitCode.FAILED, "The command was interrupted. Run it again.");
     }

@@ -98,13 +98,27 @@ public record DatabaseUrl(
 
     /** Returns the URL for the driver, which has no credentials. */
     public String jdbcUrl() {
-        List<String> query = jdbc
+        List<String> query = jdbcQuery();
+        return driver.prefix() + address() + "/" + driver.encode(database)
+                + (query.isEmpty() ? "" : "?" + String.join("&", query));
+    }
+
+    /** Returns the decoded parameters of the URL for the driver. */
+    Map<String, String> jdbcParameters() {
+        return parseQuery(String.join("&", jdbcQuery()), value -> decode(value, driver::decode));
+    }
+
+    private List<String> jdbcQuery() {
+        return jdbc
                 ? parameters.entrySet().stream()
                         .map(parameter -> parameter.getKey() + "=" + parameter.getValue())
                         .toList()
                 : driver.translate(parameters);
-        return driver.prefix() + address() + "/" + driver.encode(database)
-                + (query.isEmpty() ? "" : "?" + String.join("&", query));
+    }
+
+    /** Returns the URL of another database on the same server. */
+    public DatabaseUrl withDatabase(String other) {
+        return new DatabaseUrl(driver, jdbc, host, port, other, credentials, parameters);
     }
 
     public String address() {

@@ -16,7 +16,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.zip.ZipEntry;
@@ -28,15 +30,20 @@ import java.util.zip.ZipFile;
  */
 final class DriverLoader {
 
-    private DriverLoader() {}
+    private final List<Path> jars;
+    private final Map<Driver, java.sql.Driver> loaded = new EnumMap<>(Driver.class);
+
+    /** Creates a loader for the jars of a driver and its plug-ins, or without jars for the resolver's drivers. */
+    DriverLoader(List<Path> jars) {
+        this.jars = jars;
+    }
 
     /**
      * Opens a connection. The driver stays loaded until the tool exits.
      *
-     * @param jars the driver and its plug-ins, or none for the resolver's driver
      * @param timeout the limit for connecting, and for each response
      */
-    static Connection connect(DatabaseUrl url, List<Path> jars, Duration timeout) throws SQLException {
+    Connection connect(DatabaseUrl url, Duration timeout) throws SQLException {
         Properties properties = new Properties();
         properties.setProperty("user", url.credentials().user());
         Optional.ofNullable(url.credentials().password()).ifPresent(value -> properties.setProperty("password", value));
@@ -45,10 +52,10 @@ final class DriverLoader {
         properties.setProperty("socketTimeout", Long.toString(limit));
         // This driver would log to standard output, where the result goes.
         System.setProperty("mariadb.logging.disable", "true");
-        return load(url.driver(), jars).connect(url.jdbcUrl(), properties);
+        return loaded.computeIfAbsent(url.driver(), this::load).connect(url.jdbcUrl(), properties);
     }
 
-    private static java.sql.Driver load(Driver driver, List<Path> jars) {
+    private java.sql.Driver load(Driver driver) {
         try {
             List<URL> urls = new ArrayList<>();
             for (Path jar : jars.isEmpty() ? List.of(extract(driver)) : jars) {

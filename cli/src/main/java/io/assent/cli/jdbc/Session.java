@@ -12,12 +12,13 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to the database that holds a participant's {@code assent_} tables. Outside {@link #write}, each query is a
- * transaction of its own, so it sees everything that has committed before it, and locks no rows.
+ * A connection to a service's database. Outside {@link #write}, each query is a transaction of its own, so it
+ * sees everything that has committed before it, and locks no rows.
  */
 public final class Session implements AutoCloseable {
 
@@ -41,8 +42,7 @@ public final class Session implements AutoCloseable {
     Session(DatabaseUrl url, Connection connection, @Nullable String schema) throws SQLException {
         this.url = url;
         this.connection = connection;
-        String quote = isPostgres() ? "\"" : "`";
-        this.prefix = schema == null ? "" : quote + schema.replace(quote, quote + quote) + quote + ".";
+        this.prefix = schema == null ? "" : quote(schema) + ".";
         connection.setAutoCommit(true);
         if (!isPostgres()) {
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
@@ -70,6 +70,20 @@ public final class Session implements AutoCloseable {
         return url.driver() == Driver.POSTGRESQL;
     }
 
+    /** Returns the server's own driver, which a JDBC URL need not name. */
+    public Driver engine() throws SQLException {
+        if (isPostgres()) {
+            return Driver.POSTGRESQL;
+        }
+        return value("SELECT version()").contains("MariaDB") ? Driver.MARIADB : Driver.MYSQL;
+    }
+
+    /** Returns a name as an SQL identifier. */
+    public String quote(String name) {
+        String quote = isPostgres() ? "\"" : "`";
+        return quote + name.replace(quote, quote + quote) + quote;
+    }
+
     /** Returns the name of one of the participant's tables, with any schema. */
     public String table(String name) {
         return prefix + name;
@@ -78,6 +92,14 @@ public final class Session implements AutoCloseable {
     public boolean isReplica() throws SQLException {
         String query = isPostgres() ? "SELECT pg_is_in_recovery()::int" : "SELECT @@global.read_only";
         return !Set.of("0", "OFF").containsAll(column(query));
+    }
+
+    /** Ends the command if the server may lack recent commits. */
+    public void requirePrimary() throws SQLException {
+        if (isReplica()) {
+            throw new CommandException(
+                    ExitCode.USAGE, "The server of " + url + " is a standby or is read-only. Connect to the primary.");
+        }
     }
 
     public boolean exists(String table) throws SQLException {
@@ -95,6 +117,28 @@ public final class Session implements AutoCloseable {
     /** Returns the values in {@code assent_meta} whose keys match a LIKE pattern. */
     public List<String> meta(String keys) throws SQLException {
         return column("SELECT meta_value FROM " + table("assent_meta") + " WHERE meta_key LIKE ?", keys);
+    }
+
+    /** Returns the result of a query for one value, or an empty string if there is none. */
+    public String value(String query, String... parameters) throws SQLException {
+        List<String> values = rows(query, row -> Objects.toString(row.getString(1), ""), parameters);
+        return values.isEmpty() ? "" : values.getFirst();
+    }
+
+    /** Returns the result of a query for one truth value. */
+    public boolean holds(String query, String... parameters) throws SQLException {
+        return rows(query, row -> row.getBoolean(1), parameters).contains(true);
+    }
+
+    /** Runs statements, and ends the command with the given remedy if they fail. */
+    public <T> T orFail(String remedy, Work<T> statements) {
+        try {
+            return statements.run();
+        } catch (SQLException e) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "A statement failed in the database %s (%s). %s".formatted(url, describe(e), remedy));
+        }
     }
 
     public List<String> column(String query, String... parameters) throws SQLException {

@@ -77,14 +77,16 @@ final class HistorySearch {
         this.participant = participant;
     }
 
-    List<LossReport.Transaction> describe(List<CommitCheck.Missing> missing) {
+    List<LossReport.Transaction> describe(List<CommitCheck.Missing> missing, OtherParticipants others) {
         Map<Period, SortedSet<String>> wanted = new LinkedHashMap<>();
         for (CommitCheck.Missing each : missing) {
             wanted.computeIfAbsent(Period.of(each.commit()), period -> new TreeSet<>())
                     .add(each.commit().position());
         }
         wanted.forEach((period, positions) -> search(period, positions, MAX_SPLITS));
-        return missing.stream().map(this::toTransaction).toList();
+        return missing.stream()
+                .map(each -> toTransaction(each, others.copiesOf(each.commit())))
+                .toList();
     }
 
     /** Returns the reasons why nodes have not contributed to the search. */
@@ -132,7 +134,7 @@ final class HistorySearch {
                 .as(TransactionsView.class);
     }
 
-    private LossReport.Transaction toTransaction(CommitCheck.Missing missing) {
+    private LossReport.Transaction toTransaction(CommitCheck.Missing missing, Map<String, LossReport.Copy> others) {
         CommitsView.Commit commit = missing.commit();
         Optional<FoundTransactionView> entry = Optional.ofNullable(found.get(commit.position()));
         LossReport.State state = LossReport.State.LOST;
@@ -143,6 +145,7 @@ final class HistorySearch {
             state = LossReport.State.RESOLVED;
         }
         List<String> keptBy = new ArrayList<>(commit.others());
+        keptBy.removeIf(other -> others.get(other) == LossReport.Copy.LOST);
         entry.ifPresent(known -> known.heuristics().forEach(heuristic -> keptBy.remove(heuristic.branch())));
         return new LossReport.Transaction(
                 entry.map(FoundTransactionView::id).orElse(commit.id()),
@@ -154,6 +157,7 @@ final class HistorySearch {
                 commit.beganBefore(),
                 entry.map(FoundTransactionView::name).orElse(null),
                 entry.map(FoundTransactionView::labels).orElse(null),
+                others,
                 keptBy);
     }
 

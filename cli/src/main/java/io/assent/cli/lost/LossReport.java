@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,11 +42,21 @@ record LossReport(
         }
     }
 
+    /** Whether another participant's database has its branch of a listed transaction. */
+    enum Copy {
+        /** The branch is committed or still prepared. */
+        KEPT,
+        LOST,
+        /** The database was not given, or its records do not cover the transaction. */
+        UNKNOWN
+    }
+
     /**
      * A committed transaction whose branch the database lacks.
      *
      * @param idPattern a regular expression that matches the ID of no other transaction
-     * @param keptBy the other participants that voted YES and have reported no heuristic outcome
+     * @param others what the database of each other participant that voted YES has of the transaction
+     * @param keptBy those of them that have reported no heuristic outcome, and whose copy is not known to be lost
      */
     record Transaction(
             @Nullable String id,
@@ -57,7 +68,12 @@ record LossReport(
             @Nullable String beganBefore,
             @Nullable String name,
             @Nullable Map<String, String> labels,
+            Map<String, Copy> others,
             List<String> keptBy) {
+
+        private boolean isLostEverywhere() {
+            return state == State.LOST && Set.copyOf(others.values()).equals(Set.of(Copy.LOST));
+        }
 
         private String time() {
             String exact = decidedAt == null ? createdAt : decidedAt;
@@ -95,13 +111,13 @@ record LossReport(
     }
 
     private void addTransactions(List<String> lines) {
-        Table table = new Table("ID", "STATE", "TIME", "KEPT BY", "NAME", "LABELS");
+        Table table = new Table("ID", "STATE", "TIME", "OTHERS", "NAME", "LABELS");
         for (Transaction each : transactions) {
             table.row(
                     Objects.requireNonNullElse(each.id(), each.idPattern()),
                     each.state(),
                     each.time(),
-                    each.keptBy(),
+                    each.others().entrySet(),
                     each.name(),
                     each.labels() == null ? "?" : each.labels().entrySet());
         }
@@ -112,6 +128,13 @@ record LossReport(
                 .distinct()
                 .sorted()
                 .forEach(state -> lines.add(state + ": " + state.advice));
+        if (transactions.stream().anyMatch(Transaction::isLostEverywhere)) {
+            lines.add(
+                    "A transaction that all others have lost too is lost everywhere, and the databases agree about it.");
+        }
+        if (transactions.stream().anyMatch(each -> each.others().containsValue(Copy.UNKNOWN))) {
+            lines.add("UNKNOWN: That participant may have lost the transaction too. To check, also name its database.");
+        }
         lines.add("");
     }
 

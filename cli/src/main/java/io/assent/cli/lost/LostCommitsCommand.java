@@ -4,6 +4,8 @@ import io.assent.cli.database.DatabaseUrl;
 import io.assent.cli.database.ServerProbe;
 import io.assent.cli.jdbc.DatabaseOptions;
 import io.assent.cli.jdbc.Session;
+import io.assent.cli.jdbc.SessionGroup;
+import io.assent.cli.jdbc.TableSchemaOption;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
@@ -13,7 +15,10 @@ import io.assent.protocol.api.CommitsView;
 import io.assent.protocol.wire.IdSyntax;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +32,8 @@ import picocli.CommandLine.Option;
         description =
                 "List the commits and compensations that a participant's database has lost in a failover or a restore.",
         footer = "The command only reads, and the service may be running or stopped. It can check a transaction"
-                + " until assent.log.retention has passed, and exits with 9 if it lists anything.")
+                + " until assent.log.retention has passed, and exits with 9 if it lists anything. Given the databases of"
+                + " other participants too, it shows whether they have kept each listed transaction.")
 public final class LostCommitsCommand implements Callable<Integer> {
 
     private static final int MAX_LIMIT = 5_000;
@@ -39,17 +45,11 @@ public final class LostCommitsCommand implements Callable<Integer> {
     @Option(names = "--participant", required = true, paramLabel = "ID", description = "The database's participant ID.")
     String participant = "";
 
-    @Option(
-            names = "--database",
-            paramLabel = "URL",
-            defaultValue = "${env:ASSENT_DATABASE_URL}",
-            description = "The URL of the primary PostgreSQL, MySQL or MariaDB database, as for assent dev."
-                    + " Default: ASSENT_DATABASE_URL, which keeps a password off the command line.")
-    @Nullable
-    String database;
+    @Mixin
+    private final DatabaseOptions databases = new DatabaseOptions();
 
     @Mixin
-    private final DatabaseOptions connection = new DatabaseOptions();
+    private final TableSchemaOption tables = new TableSchemaOption();
 
     @Option(names = "--limit", paramLabel = "N", description = "The page size, from 1 to 5000. Default: 5000.")
     int limit = MAX_LIMIT;
@@ -73,21 +73,55 @@ public final class LostCommitsCommand implements Callable<Integer> {
         TransactionId.Birth start =
                 cursor == null ? null : CommitsView.birthOf(cursor).orElse(null);
         require(cursor == null || start != null, "--cursor must be the value that the previous page has printed.");
-        DatabaseUrl url = ServerProbe.check(participant, connection.parse(database));
-        try (Session session = connection.connect(url, options.requestTimeout())) {
-            requireOwnPrimary(session);
-            return print(check(new ParticipantTables(session, participant), start));
+        List<DatabaseUrl> urls = databases.urls();
+        try (SessionGroup sessions = databases.sessions(options.requestTimeout())) {
+            Map<String, ParticipantTables> all = new HashMap<>();
+            for (DatabaseUrl url : urls) {
+                open(
+                                ServerProbe.check(urls.size() == 1 ? participant : url.database(), url),
+                                sessions,
+                                urls.size() == 1)
+                        .ifPresent(each -> require(
+                                all.put(each.participant(), each) == null,
+                                "Two databases belong to \"" + each.participant()
+                                        + "\". Name only the one that it uses."));
+            }
+            ParticipantTables own = all.remove(participant);
+            if (own == null) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "No given database has the tables of \"%s\". Correct --participant, --database or --table-schema."
+                                .formatted(participant));
+            }
+            try {
+                return print(check(own, new OtherParticipants(all), start));
+            } catch (SQLException e) {
+                throw Session.unreadable(own.session().url(), e);
+            }
+        }
+    }
+
+    /** Returns the tables in a database. The only database must be the participant's, and one of several may be nobody's. */
+    private Optional<ParticipantTables> open(DatabaseUrl url, SessionGroup sessions, boolean only) {
+        try {
+            Session session = sessions.open(url, tables.schema());
+            require(
+                    !session.isReplica(),
+                    "The server of " + url + " is a standby or is read-only, so it may lack commits that are not lost."
+                            + " Connect to the primary, or promote this server first.");
+            if (only) {
+                requireOwnTables(session);
+                return Optional.of(new ParticipantTables(session, participant));
+            }
+            List<String> owner = session.exists("assent_meta") ? session.meta("participant") : List.of();
+            return owner.stream().findFirst().map(id -> new ParticipantTables(session, id));
         } catch (SQLException e) {
             throw Session.unreadable(url, e);
         }
     }
 
     /** Any other database would seem to have lost commits. A client that has only sagas stores no participant ID. */
-    private void requireOwnPrimary(Session session) throws SQLException {
-        require(
-                !session.isReplica(),
-                "The server is a standby or is read-only, so it may lack commits that are not lost."
-                        + " Connect to the primary, or promote this server first.");
+    private void requireOwnTables(Session session) throws SQLException {
         if (session.exists("assent_meta")) {
             List<String> owner = session.meta("participant");
             require(
@@ -102,13 +136,14 @@ public final class LostCommitsCommand implements Callable<Integer> {
         }
     }
 
-    private LossReport check(ParticipantTables tables, TransactionId.@Nullable Birth start) throws SQLException {
-        CommitCheck.Result commits = new CommitCheck(options.client(), tables, limit).run(start);
+    private LossReport check(ParticipantTables own, OtherParticipants others, TransactionId.@Nullable Birth start)
+            throws SQLException {
+        CommitCheck.Result commits = new CommitCheck(options.client(), own, limit).run(start);
         CompensationCheck.Result compensations = start == null
-                ? new CompensationCheck(options.client(), tables, limit).run()
+                ? new CompensationCheck(options.client(), own, limit).run()
                 : new CompensationCheck.Result(List.of(), List.of("Compensations, which the first page lists."));
         HistorySearch history = new HistorySearch(options.client(), participant);
-        List<LossReport.Transaction> transactions = history.describe(commits.missing());
+        List<LossReport.Transaction> transactions = history.describe(commits.missing(), others);
         List<String> warnings = new ArrayList<>();
         if (transactions.stream().anyMatch(each -> each.id() == null)) {
             warnings.add(

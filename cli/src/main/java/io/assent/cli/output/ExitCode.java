@@ -29,7 +29,8 @@ public enum ExitCode {
             7,
             "The change was not complete at the timeout, an abort has no outcome yet, a saga has unfinished callbacks,"
                     + " or a resolution or settlement awaits a second operator."),
-    INVALID_BACKUP(8, "A file is damaged or missing, or the groups do not fit together."),
+    INVALID_BACKUP(
+            8, "A file is damaged or missing, the groups do not fit together, or an archive does not reach a mark."),
     LOST(9, "The result is printed, and the database lacks a commit or a compensation."),
     PREPARED(10, "The result is printed, and a listed branch is still prepared or its completion is unconfirmed.");
 

@@ -1,17 +1,12 @@
 package io.assent.cli.pause;
 
-import io.assent.cli.client.Request;
+import io.assent.cli.client.Deadline;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Text;
 import io.assent.protocol.api.PauseRequest;
-import io.assent.protocol.api.PauseView;
-import io.assent.protocol.wire.ApiPaths;
-import io.assent.protocol.wire.PauseAdvice;
-import io.assent.protocol.wire.Urls;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,7 +56,7 @@ public final class PauseCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
         try {
             Path output = Files.createTempFile("assent-pause", null);
             output.toFile().deleteOnExit(); // Also after Ctrl-C.
@@ -79,26 +74,9 @@ public final class PauseCommand implements Callable<Integer> {
         }
     }
 
-    private void runInPause(ProcessBuilder program) throws IOException, InterruptedException {
-        PauseRequest request =
-                new PauseRequest(participants == null ? null : new ArrayList<>(participants), limit.toString());
-        long requested = System.nanoTime();
-        PauseView pause =
-                options.client().send(Request.query(ApiPaths.PAUSES, request)).as(PauseView.class);
-        long confirmed = System.nanoTime();
-        int status;
-        try {
-            status = program.start().waitFor();
-        } finally {
-            // Its failure takes precedence, because inconsistent data may have made the program fail.
-            end(
-                    pause,
-                    PauseAdvice.forBrokenPause(
-                            limit,
-                            PauseRequest.MAX_LIMIT,
-                            Duration.ofNanos(confirmed - requested),
-                            Duration.ofNanos(System.nanoTime() - confirmed)));
-        }
+    private void runInPause(ProcessBuilder program) throws IOException {
+        int status = new CommitPause(options.client(), participants, limit)
+                .during(command.getFirst() + ", so discard its results", () -> waitFor(program.start()));
         if (status != 0) {
             throw new CommandException(
                     ExitCode.FAILED,
@@ -106,20 +84,11 @@ public final class PauseCommand implements Callable<Integer> {
         }
     }
 
-    /** Ends the pause. Only status 204 proves that it has lasted (rule C5). */
-    private void end(PauseView pause, String advice) {
+    private static int waitFor(Process process) {
         try {
-            int status = options.client()
-                    .send(new Request("DELETE", Urls.expand(ApiPaths.PAUSE, pause.id()), null, false))
-                    .status();
-            if (status != HttpURLConnection.HTTP_NO_CONTENT) {
-                throw new CommandException(ExitCode.FAILED, "The response has the unexpected status " + status + ".");
-            }
-        } catch (CommandException e) {
-            throw new CommandException(
-                    e.exitCode(),
-                    "The pause may have ended before " + command.getFirst() + ", so discard its results. " + advice
-                            + " " + e.getMessage());
+            return process.waitFor();
+        } catch (InterruptedException e) {
+            throw Deadline.interrupted();
         }
     }
 }

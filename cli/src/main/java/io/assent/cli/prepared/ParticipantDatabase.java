@@ -28,9 +28,13 @@ record ParticipantDatabase(Session session, String participant) {
      * @param name its name in the SQL that completes it
      * @param key null if it belongs to another transaction manager
      * @param age the time since the prepare, which only PostgreSQL reports
+     * @param owner the PostgreSQL role that was in effect at the prepare
      */
     record Listed(
-            String name, @Nullable BranchKey key, @Nullable Duration age) {}
+            String name,
+            @Nullable BranchKey key,
+            @Nullable Duration age,
+            @Nullable String owner) {}
 
     /** Identifies a branch. */
     record BranchKey(TransactionId transaction, String participant) {}
@@ -50,11 +54,7 @@ record ParticipantDatabase(Session session, String participant) {
 
     /** Identifies the participant, and rejects a server whose facts may be outdated. */
     static ParticipantDatabase of(Session session) throws SQLException {
-        if (session.isReplica()) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "The server of " + session.url() + " is a standby or is read-only. Connect to the primary.");
-        }
+        session.requirePrimary();
         List<String> owner = session.exists("assent_meta") ? session.meta("participant") : List.of();
         if (owner.isEmpty()) {
             List<String> schemas = session.column("SELECT table_schema FROM information_schema.tables"
@@ -73,9 +73,13 @@ record ParticipantDatabase(Session session, String participant) {
 
     /** Lists the prepared transactions of PostgreSQL's database, or of the whole MySQL or MariaDB server. */
     List<Listed> list() throws SQLException {
+        return list(session);
+    }
+
+    static List<Listed> list(Session session) throws SQLException {
         if (session.isPostgres()) {
             return session.rows(
-                    "SELECT gid, extract(epoch FROM now() - prepared)::bigint FROM pg_prepared_xacts"
+                    "SELECT gid, extract(epoch FROM now() - prepared)::bigint, owner FROM pg_prepared_xacts"
                             + " WHERE database = current_database()",
                     ParticipantDatabase::readPostgres);
         }
@@ -95,7 +99,7 @@ record ParticipantDatabase(Session session, String participant) {
                         Base64.getDecoder().decode(parts[1]),
                         Base64.getDecoder().decode(parts[2]))
                 : null;
-        return new Listed("'" + name + "'", key, Duration.ofSeconds(row.getLong(2)));
+        return new Listed("'" + name + "'", key, Duration.ofSeconds(row.getLong(2)), row.getString(3));
     }
 
     private static Listed readInnoDb(ResultSet row) throws SQLException {
@@ -109,6 +113,7 @@ record ParticipantDatabase(Session session, String participant) {
                         .formatted(
                                 HexFormat.of().formatHex(global), HexFormat.of().formatHex(qualifier), format),
                 format.equals(BranchNames.FORMAT_ID) ? keyOf(global, qualifier) : null,
+                null,
                 null);
     }
 

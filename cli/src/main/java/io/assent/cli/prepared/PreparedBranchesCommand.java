@@ -4,6 +4,8 @@ import io.assent.cli.database.DatabaseUrl;
 import io.assent.cli.database.ServerProbe;
 import io.assent.cli.jdbc.DatabaseOptions;
 import io.assent.cli.jdbc.Session;
+import io.assent.cli.jdbc.SessionGroup;
+import io.assent.cli.jdbc.TableSchemaOption;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
@@ -15,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,18 +29,11 @@ import picocli.CommandLine.Option;
                 + " stopped. It exits with 10 if a listed branch remains.")
 public final class PreparedBranchesCommand implements Callable<Integer> {
 
-    @Option(
-            names = "--database",
-            paramLabel = "URL",
-            description =
-                    "The URL of a primary PostgreSQL, MySQL or MariaDB database, as for assent dev. The option can"
-                            + " be repeated. Default: the URLs in ASSENT_DATABASE_URL, separated by spaces.")
-    List<String> databases = new ArrayList<>();
+    @Mixin
+    private final DatabaseOptions databases = new DatabaseOptions();
 
-    /** Exists only to bind the variable. */
-    @Option(names = "--default-databases", hidden = true, defaultValue = "${env:ASSENT_DATABASE_URL}")
-    @Nullable
-    String defaultDatabases;
+    @Mixin
+    private final TableSchemaOption tables = new TableSchemaOption();
 
     @Option(names = "--complete", description = "Commit or roll back every branch whose outcome is final.")
     boolean complete;
@@ -70,9 +64,6 @@ public final class PreparedBranchesCommand implements Callable<Integer> {
                     "Treat another cluster's transactions as expired. Unsafe unless that cluster is permanently gone.")
     boolean clusterLost;
 
-    @Mixin
-    private final DatabaseOptions connection = new DatabaseOptions();
-
     private final GlobalOptions options;
 
     public PreparedBranchesCommand(GlobalOptions options) {
@@ -83,9 +74,8 @@ public final class PreparedBranchesCommand implements Callable<Integer> {
     public Integer call() {
         require(Collections.disjoint(commits, rollbacks), "--commit and --roll-back name the same transaction.");
         require(!force || !commits.isEmpty() || !rollbacks.isEmpty(), "--force needs --commit or --roll-back.");
-        List<DatabaseUrl> urls = urls();
-        List<Session> sessions = new ArrayList<>();
-        try {
+        List<DatabaseUrl> urls = databases.urls();
+        try (SessionGroup sessions = databases.sessions(options.requestTimeout())) {
             List<ParticipantDatabase> participants = new ArrayList<>();
             for (DatabaseUrl url : urls) {
                 ParticipantDatabase database = open(ServerProbe.check(url.database(), url), sessions);
@@ -96,29 +86,12 @@ public final class PreparedBranchesCommand implements Callable<Integer> {
                 participants.add(database);
             }
             return run(participants);
-        } finally {
-            sessions.forEach(Session::close);
         }
     }
 
-    private List<DatabaseUrl> urls() {
-        if (!databases.isEmpty()) {
-            return databases.stream().map(connection::parse).toList();
-        }
-        if (defaultDatabases == null) {
-            return List.of(connection.parse(null));
-        }
-        // The password in a JDBC URL may contain a space.
-        return List.of(defaultDatabases.strip().split("\\s+(?=[\\w:+]+://)", -1)).stream()
-                .map(connection::parse)
-                .toList();
-    }
-
-    private ParticipantDatabase open(DatabaseUrl url, List<Session> sessions) {
+    private ParticipantDatabase open(DatabaseUrl url, SessionGroup sessions) {
         try {
-            Session session = connection.connect(url, options.requestTimeout());
-            sessions.add(session);
-            return ParticipantDatabase.of(session);
+            return ParticipantDatabase.of(sessions.open(url, tables.schema()));
         } catch (SQLException e) {
             throw Session.unreadable(url, e);
         }

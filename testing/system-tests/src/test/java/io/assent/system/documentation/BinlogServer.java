@@ -11,7 +11,6 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.Map;
 
 /** The MariaDB or MySQL server of bank-b, with a binary log and a physical base backup. */
 abstract class BinlogServer {
@@ -26,7 +25,7 @@ abstract class BinlogServer {
     BinlogServer(BankDatabase database, Path directory) {
         this.database = database;
         this.data = directory.resolve(BANK);
-        this.base = directory.resolve(BANK + "-base");
+        this.base = directory.resolve("backups").resolve(BANK).resolve("base");
     }
 
     /** Starts the server, and waits until the bank can connect. */
@@ -35,13 +34,10 @@ abstract class BinlogServer {
     /** Writes the base backup to {@link #base}. */
     abstract void takeBaseBackup() throws SQLException;
 
-    /** Returns the page's variables FIRST and START, while the server runs on the base backup. */
-    abstract Map<String, String> basePosition() throws IOException, SQLException;
-
     /** Returns the JVM's arguments for a bank that has this server's driver. */
     abstract List<String> bankProgram();
 
-    /** Changes a script of the page as the page says for this engine. */
+    /** Adapts a command for MariaDB to this engine. */
     abstract String adapt(String script);
 
     /** Returns the directory of the client programs. */
@@ -69,14 +65,13 @@ abstract class BinlogServer {
         }
     }
 
-    /** Kills the server, and returns a directory with copies of its binary logs. */
-    final Path killAndArchive() throws IOException {
+    /** Kills the server, and archives its binary logs beside the base backup. */
+    final void killAndArchive() throws IOException {
         database.server().kill();
-        Path archive = Files.createDirectory(data.resolveSibling("binlog-archive"));
+        Path archive = Files.createDirectory(base.resolveSibling("binlog"));
         Command.of("sh", "-c", "cp binlog.0* \"$0\"", archive.toString())
                 .in(data)
                 .output();
-        return archive;
     }
 
     /** Replaces the server's data with the base backup, and starts it. */

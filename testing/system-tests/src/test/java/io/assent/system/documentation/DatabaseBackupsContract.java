@@ -1,19 +1,19 @@
 package io.assent.system.documentation;
 
-import static io.assent.system.documentation.BackedUpBanks.TOTAL;
+import static io.assent.system.documentation.BackedUpBanks.INVALID_BACKUP;
+import static io.assent.system.documentation.BackedUpBanks.REJECTED;
+import static io.assent.system.documentation.BackedUpBanks.USAGE;
+import static io.assent.system.documentation.BackedUpBanks.example;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.demo.cluster.Attempt;
 import io.assent.demo.cluster.LedgerAudit;
 import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.BankDatabase;
-import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
-import io.assent.system.RequiredProgram;
 import io.assent.system.Timeouts;
+import io.assent.system.documentation.BackedUpBanks.Backup;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,22 +24,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Runs the scripts of the page on database backups while two banks on different engines transfer money under all
+ * Runs the commands of the page on database backups while two banks on different engines transfer money under all
  * protocols. Each test restores and audits several backups, and then runs the banks against the unchanged coordinator.
  */
 abstract class DatabaseBackupsContract {
-
-    static final String PAGE = "docs/operating/database-backups.md";
 
     private static final int DUMPS = 3;
     private static final int CONTROLS = 10;
@@ -50,8 +46,7 @@ abstract class DatabaseBackupsContract {
     @AutoClose
     private BackedUpBanks banks;
 
-    /** A directory of dumps or a mark, and the transfers that had been reported before it. */
-    private record Backup(String name, List<Attempt> earlier) {}
+    private BinlogServer second;
 
     abstract BinlogServer secondServer(Path directory) throws IOException;
 
@@ -59,72 +54,79 @@ abstract class DatabaseBackupsContract {
     abstract int recoveries();
 
     @BeforeEach
-    void startBanks() throws IOException {
-        new RequiredProgram("pg_dump", "postgresql").assumeInstalled();
-        banks = new BackedUpBanks(secondServer(directory), directory);
+    void startBanks() throws IOException, SQLException {
+        second = secondServer(directory);
+        banks = new BackedUpBanks(List.of("bank-a"), List.of(second), directory);
         banks.start();
-    }
-
-    private static String script(String text) throws IOException {
-        return CodeBlocks.containing(PAGE, text);
+        banks.variables.put("BANK_A", banks.databases.getFirst().clientUrl());
+        banks.variables.put("BANK_B", second.writeOptionFile().toString());
     }
 
     @Test
     void dumpsTakenUnderLoadAgreeAndTheBanksRunOnThem() throws IOException, SQLException {
-        banks.second.administer("CREATE TABLE bank.a_first (id INT PRIMARY KEY)");
+        second.administer("CREATE TABLE bank.a_first (id INT PRIMARY KEY)");
         TransferLoad load = banks.startLoad();
         List<Backup> backups = new ArrayList<>();
         for (int number = 0; number < DUMPS; number++) {
-            backups.add(dumpSlowly(load, Files.createDirectory(directory.resolve("dumps-" + number))));
+            backups.add(dumpSlowly(load, "dumps-" + number));
         }
         String report = CodeBlocks.containing("docs/developing/consistent-reads.md", "curl");
-        assertThat(sumOf(banks.runInPause(report, directory))).isEqualByComparingTo(TOTAL);
+        assertThat(sumOf(banks.runInPause(report))).isEqualByComparingTo(banks.total());
         Set<String> lost = new HashSet<>(banks.stopAndAudit(load).committed());
+        assertThatAFailedDumpLeavesNoDirectory();
 
         backups.forEach(this::restoreDumpsAndAudit);
 
         lost.removeAll(LedgerAudit.read(banks.databases).committed());
         assertThat(lost).isNotEmpty();
         for (BankDatabase database : banks.databases) {
-            assertThat(lostCommits(database)).containsExactlyInAnyOrderElementsOf(lost);
+            assertThat(banks.lostIds(database.bank())).containsExactlyInAnyOrderElementsOf(lost);
         }
         banks.restartBanks();
         banks.stopAndAudit(banks.startLoad());
     }
 
     /** Locks the first table of bank-b, so that its dump reads the accounts only after further commits. */
-    private Backup dumpSlowly(TransferLoad load, Path parent) throws IOException, SQLException {
-        Backup backup = new Backup(parent + "/backup-*Z", load.attempts());
-        String script = script("pg_dump");
+    private Backup dumpSlowly(TransferLoad load, String name) throws IOException, SQLException {
+        Backup backup = new Backup(name, load.attempts());
+        String command = example("databases dump").replace("monday", name);
         CompletableFuture<String> dumps;
-        try (Connection connection = banks.second.connectAsRoot();
+        try (Connection connection = second.connectAsRoot();
                 Statement statement = connection.createStatement()) {
             statement.execute("LOCK TABLES bank.a_first WRITE");
             // The load's HTTP client needs the common pool.
-            dumps = CompletableFuture.supplyAsync(() -> banks.runInPause(script, parent), Thread::startVirtualThread);
+            dumps = CompletableFuture.supplyAsync(() -> banks.runInPause(command), Thread::startVirtualThread);
             Polling.until(
                     "the pause has ended",
                     Timeouts.CONDITION,
                     () -> dumps.isDone()
-                            || banks.shell("ls */bank-a.dump", parent).succeeded());
+                            || banks.shell("ls .assent-partial-*/1-bank.dump").succeeded());
+            assertThat(ProcessHandle.current().descendants().flatMap(process -> process.info().commandLine().stream()))
+                    .as(() -> dumps.getNow("the command lines"))
+                    .anyMatch(line -> line.contains("--single-transaction"))
+                    .noneMatch(line -> line.contains(BackedUpBanks.SECRET));
             load.awaitCommits();
         }
         dumps.join();
         return backup;
     }
 
+    private void assertThatAFailedDumpLeavesNoDirectory() throws SQLException {
+        second.administer("CREATE VIEW bank.broken AS SELECT id FROM bank.a_first", "DROP TABLE bank.a_first");
+
+        assertThat(banks.runInPause(1, "assent databases dump failed")).contains("No dump was written", "broken");
+        assertThat(banks.run("ls -A")).doesNotContain("failed", "partial");
+    }
+
     private void restoreDumpsAndAudit(Backup backup) {
         banks.run("""
-                set -e
                 cd %s
                 psql -X "${BANK_A%%/*}/postgres" -c "DROP DATABASE bank WITH (FORCE)" -c "CREATE DATABASE bank"
-                pg_restore --dbname="$BANK_A" bank-a.dump
+                pg_restore --exit-on-error --dbname="$BANK_A" 1-bank.dump
                 mariadb --defaults-file="$BANK_B" -e "DROP DATABASE bank; CREATE DATABASE bank"
-                mariadb --defaults-file="$BANK_B" bank <bank-b.sql
+                mariadb --defaults-file="$BANK_B" bank <2-bank.sql
                 """.formatted(backup.name()));
-        assertThat(LedgerAudit.read(banks.databases).violations(TOTAL, backup.earlier()))
-                .as("the violations in %s", backup.name())
-                .isEmpty();
+        assertThat(banks.violations(backup)).as(backup.name()).isEmpty();
     }
 
     private static BigDecimal sumOf(String responses) {
@@ -133,129 +135,93 @@ abstract class DatabaseBackupsContract {
                 .reduce(BigDecimal.ZERO, BigDecimal::add);
     }
 
-    private List<String> lostCommits(BankDatabase database) {
-        String command = "assent lost-commits -o json --participant %s --database %s 2>/dev/null"
-                .formatted(database.bank(), database.clientUrl());
-        return JsonMapper.shared()
-                .readTree(banks.shell(command, directory).output())
-                .findValuesAsString("id");
-    }
-
+    /** Every second mark is set by the script of release 0.0.10. The controls are set by it without a pause. */
     @Test
     void serversRecoveredToAMarkAgreeAndTheBanksRunOnThem() throws IOException, SQLException {
         TransferLoad load = banks.startLoad();
+        Backup tooEarly = banks.setMark(load);
         banks.takeBaseBackups();
-        String marking = script("pg_create_restore_point");
-        List<Backup> controls = setMarks(CONTROLS, marking.replace("assent pause --limit 2s -- ", ""), load);
-        List<Backup> marks = setMarks(recoveries(), marking, load);
-        assertThatABrokenPauseLeavesNoMark(marking);
+        String released = BackedUpBanks.releasedScript();
+        List<Backup> controls = new ArrayList<>();
+        while (controls.size() < CONTROLS) {
+            controls.add(banks.setPlainMark(released.replace("assent pause --limit 2s -- ", ""), load));
+        }
+        List<Backup> marks = new ArrayList<>();
+        while (marks.size() < recoveries()) {
+            marks.add(banks.setPlainMark(released, load));
+            marks.add(banks.setMark(load));
+        }
         load.awaitCommits();
         banks.killBanks();
         load.stop();
-        banks.archiveLogs();
+        second.killAndArchive();
 
         assertThatAControlDisagrees(controls);
-        int prepared = 0;
+        int rolledBack = 0;
         for (Backup mark : marks) {
-            prepared += recover(mark);
-            assertThat(LedgerAudit.read(banks.databases).violations(TOTAL, mark.earlier()))
-                    .as("the violations at %s", mark.name())
-                    .isEmpty();
+            banks.restore(mark);
+            if (mark.equals(marks.getLast())) {
+                assertThatUnusableArchivesAreRejected();
+            }
+            rolledBack += recover();
+            assertThat(banks.violations(mark)).as(mark.name()).isEmpty();
         }
-        assertThat(prepared).as("the branches that were prepared at the marks").isPositive();
-        assertThatTheScriptsRejectUnusableMarks();
+        assertThat(rolledBack)
+                .as("the branches that were prepared at the marks")
+                .isPositive();
+        assertThatAUsedServerIsRejected(tooEarly);
         banks.run("assent prepared-branches");
 
         banks.restartBanks();
-        resolveTheInterruptedCommits();
         TransferLoad later = banks.startLoad();
-        setMarks(1, marking, later);
+        banks.setMark(later);
         banks.stopAndAudit(later);
     }
 
-    /** Also starts a new binary log after some marks, so that a recovery needs several. */
-    private List<Backup> setMarks(int count, String script, TransferLoad load) throws IOException, SQLException {
-        List<Backup> marks = new ArrayList<>();
-        for (int number = 0; number < count; number++) {
-            load.awaitCommits();
-            List<Attempt> earlier = load.attempts();
-            banks.runInPause(script, directory);
-            marks.add(new Backup(listedMarks().getLast().split(" ", 2)[0], earlier));
-            if (number % 4 == 1) {
-                banks.second.administer("FLUSH BINARY LOGS");
-            }
-        }
-        return marks;
-    }
-
-    private List<String> listedMarks() throws IOException {
-        return Files.readAllLines(directory.resolve("marks.txt"));
-    }
-
-    private void assertThatABrokenPauseLeavesNoMark(String marking) throws IOException {
-        List<String> before = listedMarks();
-        Command.Result result = banks.shell(marking.replace("psql ", "sleep 3; psql "), directory);
-
-        assertThat(result.succeeded()).as(result.output()).isFalse();
-        assertThat(listedMarks()).isEqualTo(before);
-    }
-
-    private void assertThatAControlDisagrees(List<Backup> controls) throws IOException, SQLException {
+    private void assertThatAControlDisagrees(List<Backup> controls) throws IOException {
         List<String> violations = new ArrayList<>();
         for (int number = 0; number < controls.size() && violations.isEmpty(); number++) {
-            recover(controls.get(number));
-            violations.addAll(LedgerAudit.read(banks.databases).violations(TOTAL, List.of()));
+            banks.restore(controls.get(number));
+            recover();
+            violations.addAll(banks.violations(new Backup("control", List.of())));
         }
         assertThat(violations).anyMatch(violation -> violation.contains("committed partially"));
     }
 
-    /** Follows the page, and returns the number of prepared branches that it has rolled back. */
-    private int recover(Backup mark) throws IOException, SQLException {
-        banks.variables.put("MARK", mark.name());
-        banks.recoverPostgres(script("recovery.signal"));
-        banks.second.restoreBaseBackup();
-        banks.variables.putAll(banks.second.basePosition());
-        banks.run(script("--stop-position"));
-        int prepared = banks.databases.stream()
-                .mapToInt(BankDatabase::preparedBranches)
-                .sum();
-        banks.run(script("XA ROLLBACK"));
-        return prepared;
+    /** Returns the number of prepared branches that the command has rolled back. */
+    private int recover() throws IOException {
+        String result = banks.run(example("--binlog-archive") + " -o json");
+        return JsonMapper.shared()
+                .readTree(result.substring(result.indexOf('{')))
+                .required("rolledBack")
+                .asInt();
     }
 
-    private void assertThatTheScriptsRejectUnusableMarks() throws IOException {
-        String replay = script("--stop-position");
-        String shortArchive =
-                "mkdir short; cp $BINLOG_ARCHIVE/* short; truncate -s 200 short/*; BINLOG_ARCHIVE=short\n";
-        Map.of(
-                        "MARK=unlisted\n" + script("recovery.signal"), "is not in marks.txt",
-                        "MARK=unlisted\n" + replay, "is not in marks.txt",
-                        "FIRST=binlog.999999\n" + replay, "later than the mark",
-                        shortArchive + replay, "has not reached the mark")
-                .forEach((script, message) -> {
-                    Command.Result result = banks.shell(script, directory);
-                    assertThat(result.succeeded()).isFalse();
-                    assertThat(result.output()).contains(message);
-                });
+    /** The recovery that follows shows that these commands have changed nothing. */
+    private void assertThatUnusableArchivesAreRejected() throws IOException {
+        String command = example("--binlog-archive").replace("/backups/bank/binlog", "copy");
+        Map.of("truncate -s 300 copy/*", "is cut short", "rm copy/*", "lacks binlog")
+                .forEach((damage, message) -> assertThat(banks.run(
+                                INVALID_BACKUP, "rm -rf copy; cp -r bank-b/binlog copy; " + damage + "; " + command))
+                        .contains(message));
+        assertThat(banks.run(USAGE, "ASSENT_DATABASE_URL=$BANK_A; " + command))
+                .contains("is 1 in the mark, and 0 in the URLs");
     }
 
-    private void resolveTheInterruptedCommits() {
-        Map<String, List<String>> lost =
-                banks.databases.stream().collect(Collectors.toMap(BankDatabase::bank, this::lostCommits));
-        Polling.until("the interrupted commits are resolved", Timeouts.CONDITION.multipliedBy(2), () -> {
-            String listed = banks.shell("assent transactions list --attention -o json 2>/dev/null", directory)
-                    .output();
-            int resolved = 0;
-            for (JsonNode transaction : JsonMapper.shared().readTree(listed).path("transactions")) {
-                String id = transaction.path("id").asString();
-                String branch = transaction.at("/attention/branch").asString("");
-                if (lost.getOrDefault(branch, List.of()).contains(id)) {
-                    banks.run("assent transactions resolve %s --branch %s --outcome ABORTED --reason Restored"
-                            .formatted(id, branch));
-                    resolved++;
-                }
-            }
-            return resolved == 0 && banks.unacknowledgedBranches() == 0;
-        });
+    /** Only PostgreSQL is restored again, so the other server has already replayed its archive. */
+    private void assertThatAUsedServerIsRejected(Backup tooEarly) throws IOException {
+        WalServer postgres = banks.postgres.getFirst();
+        banks.prepareRecovery(postgres);
+        String prepare = example("prepare-recovery").replaceAll("(?m)^ *(mv|cp) .*", "");
+        assertThat(banks.run(INVALID_BACKUP, "MARK=" + tooEarly.name() + "\n" + postgres.adapt(prepare)))
+                .contains("do not reach the mark");
+        postgres.start();
+        postgres.database.awaitUp();
+
+        assertThat(banks.run(REJECTED, example("--binlog-archive")))
+                .contains("does not run on an unchanged base backup");
+
+        second.restoreBaseBackup();
+        recover();
     }
 }

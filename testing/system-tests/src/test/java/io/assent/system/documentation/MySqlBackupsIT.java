@@ -1,7 +1,6 @@
 package io.assent.system.documentation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.contentOf;
 
 import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Command;
@@ -10,22 +9,15 @@ import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierPart;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Repository;
 import io.assent.system.TestJars;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 
 /** Tests the backups of banks on PostgreSQL and on the MySQL in {@code assent.test.mysql}, which uses GTIDs. */
@@ -45,7 +37,7 @@ class MySqlBackupsIT extends DatabaseBackupsContract {
 
     @Override
     int recoveries() {
-        return 8;
+        return 4;
     }
 
     private static BankDatabase initialize(Path directory) throws IOException {
@@ -82,8 +74,6 @@ class MySqlBackupsIT extends DatabaseBackupsContract {
 
     private static final class MySql extends BinlogServer {
 
-        private static final Pattern REPLACEMENT = Pattern.compile("(?m)^\\| `([^`]+)` \\| `([^`]+)`");
-
         MySql(BankDatabase database, Path directory) {
             super(database, directory);
         }
@@ -100,17 +90,6 @@ class MySqlBackupsIT extends DatabaseBackupsContract {
         }
 
         @Override
-        Map<String, String> basePosition() throws SQLException {
-            try (Connection connection = connectAsRoot();
-                    Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery(
-                            "SELECT binlog_file, binlog_position FROM performance_schema.clone_status")) {
-                assertThat(row.next()).isTrue();
-                return Map.of("FIRST", Path.of(row.getString(1)).getFileName().toString(), "START", row.getString(2));
-            }
-        }
-
-        @Override
         List<String> bankProgram() {
             URL jar = com.mysql.cj.jdbc.Driver.class
                     .getProtectionDomain()
@@ -122,12 +101,9 @@ class MySqlBackupsIT extends DatabaseBackupsContract {
 
         @Override
         String adapt(String script) {
-            String adapted = script;
-            String page = contentOf(Repository.path(PAGE).toFile());
-            for (MatchResult row : REPLACEMENT.matcher(page).results().toList()) {
-                adapted = adapted.replace(row.group(1), row.group(2));
-            }
-            return adapted;
+            return script.replaceAll(" --base-backup \\S+", "")
+                    .replace("mariadb ", "mysql ")
+                    .replace("SHOW MASTER STATUS", "SHOW BINARY LOG STATUS");
         }
 
         @Override

@@ -84,10 +84,24 @@ class LostCommitsIT {
                     .containsExactly(COMPENSATED_ROW);
             fixture.assertDescribed(report, database.bank().equals("payer") ? "payee" : "payer");
         }
+        assertOthersHaveKeptOnly(prepared);
         assertRepairsAreNotListedAsLost(inFlight);
         assertOtherDatabasesAreRejected();
         assertThat(fixture.get("/v1/cluster/groups/0/commits?after=x&limit=0").findValuesAsString("field"))
                 .containsExactlyInAnyOrder("participant", "after", "limit");
+    }
+
+    private void assertOthersHaveKeptOnly(String prepared) {
+        String[] both = fixture.databases.stream()
+                .map(database -> "--database=" + database.clientUrl())
+                .toArray(String[]::new);
+        for (BankDatabase database : fixture.databases) {
+            assertThat(fixture.report(LOST, database, database.bank(), both).required("transactions"))
+                    .hasSize(10)
+                    .allSatisfy(each -> assertThat(each.required("others"))
+                            .map(JsonNode::asString)
+                            .containsExactly(each.required("id").asString().equals(prepared) ? "KEPT" : "LOST"));
+        }
     }
 
     /** Kills both servers, copies their data directories from one suffix to another, and starts them again. */
@@ -205,7 +219,8 @@ class LostCommitsIT {
                         .formatted(expired.incarnationText(), CommitsView.positionOf(expired)));
 
         assertThat(fixture.run(LOST, fixture.postgres, "payer"))
-                .containsPattern(resolved + " +RESOLVED +\\S+Z +payee +transfer +order=" + fixture.orders.get(resolved))
+                .containsPattern(
+                        resolved + " +RESOLVED +\\S+Z +payee=UNKNOWN +transfer +order=" + fixture.orders.get(resolved))
                 .contains(lost.subList(1, 7))
                 .contains(COMPENSATED_ROW, "already expired in the database")
                 .doesNotContain(lost.getFirst(), lost.getLast());
