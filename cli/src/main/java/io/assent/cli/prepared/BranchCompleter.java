@@ -8,6 +8,7 @@ import io.assent.protocol.TransactionId;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Commits or rolls back one prepared branch, with the steps and the records of the participant's own recovery.
@@ -23,6 +24,7 @@ final class BranchCompleter {
     private static final int ATTEMPTS = 5;
     private static final Duration RETRY_DELAY = Duration.ofMillis(250);
     private static final int UNKNOWN_XID = 1397;
+    private static final String NO_PRIVILEGE = "42501";
 
     private final ParticipantDatabase database;
     private final Session session;
@@ -80,7 +82,7 @@ final class BranchCompleter {
         }
         String verb = commit ? "COMMIT " : "ROLLBACK ";
         try {
-            session.execute((session.isPostgres() ? verb + "PREPARED " : "XA " + verb) + branch.name());
+            executeAsOwner((session.isPostgres() ? verb + "PREPARED " : "XA " + verb) + branch.name(), branch.owner());
         } catch (SQLException e) {
             if (String.valueOf(e.getSQLState()).startsWith("08")) {
                 throw new SQLException(
@@ -88,11 +90,38 @@ final class BranchCompleter {
                                 + " branch. Check the server and its synchronous standby, and repeat the command.",
                         e);
             }
-            obstacle = e.getErrorCode() == UNKNOWN_XID
-                    ? "The session that prepared the branch is still connected. Stop or restart its service, or end the"
-                            + " session with KILL if the service is gone. Then repeat the command."
-                    : Session.describe(e) + ". Connect as the service's user, and repeat the command.";
+            obstacle = obstacleOf(e, branch);
         }
+    }
+
+    /** PostgreSQL requires the owner's role itself, and a service may have prepared the branch after SET ROLE. */
+    private void executeAsOwner(String statement, @Nullable String owner) throws SQLException {
+        try {
+            session.execute(statement);
+        } catch (SQLException e) {
+            if (owner == null || !NO_PRIVILEGE.equals(e.getSQLState())) {
+                throw e;
+            }
+            session.execute("SET ROLE " + session.quote(owner));
+            try {
+                session.execute(statement);
+            } finally {
+                session.execute("RESET ROLE");
+            }
+        }
+    }
+
+    private String obstacleOf(SQLException failure, Listed branch) {
+        if (failure.getErrorCode() == UNKNOWN_XID) {
+            return "The session that prepared the branch is still connected. Stop or restart its service, or end the"
+                    + " session with KILL if the service is gone. Then repeat the command.";
+        }
+        if (branch.owner() != null && NO_PRIVILEGE.equals(failure.getSQLState())) {
+            return ("The branch belongs to the role \"%s\", which \"%s\" cannot assume. Connect as that role, as a member"
+                            + " of it or as a superuser, and repeat the command.")
+                    .formatted(branch.owner(), session.url().credentials().user());
+        }
+        return Session.describe(failure) + ". Correct that, and repeat the command.";
     }
 
     /** Returns whether the facts prove the outcome. After a rollback, it first writes the tombstone (rule P2). */
