@@ -21,6 +21,7 @@ import io.assent.cli.pause.PauseCommand;
 import io.assent.cli.prepared.PreparedBranchesCommand;
 import io.assent.cli.recovery.PrepareRecoveryCommand;
 import io.assent.cli.recovery.RecoverCommand;
+import io.assent.cli.retire.RetireCommand;
 import io.assent.cli.sagas.InterventionCommand;
 import io.assent.cli.sagas.ListSagasCommand;
 import io.assent.cli.sagas.ShowSagaCommand;
@@ -100,6 +101,7 @@ public final class Assent {
                 .addSubcommand(databaseCommands())
                 .addSubcommand(new PauseCommand(options))
                 .addSubcommand(new PreparedBranchesCommand(options))
+                .addSubcommand(new RetireCommand(options))
                 .addSubcommand(new LostCommitsCommand(options))
                 .addSubcommand(new DevCommand(options));
         root.getCommandSpec().version("assent " + version()).usageMessage().exitCodeList(ExitCode.meanings());

@@ -25,7 +25,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Sends requests to the first configured coordinator that can serve them. Every request is safe to retry. */
+/**
+ * Sends requests to the first configured coordinator that can serve them. Every request is safe to retry.
+ * Several threads may call {@link #send} at once.
+ */
 public final class ApiClient implements AutoCloseable {
 
     private static final int MAX_JSON_BYTES = 32 * 1024 * 1024;
@@ -50,8 +53,12 @@ public final class ApiClient implements AutoCloseable {
         this.order = new LinkedHashSet<>(endpoints.urls());
     }
 
-    public List<String> urls() {
+    public synchronized List<String> urls() {
         return List.copyOf(order);
+    }
+
+    private synchronized void prefer(String url) {
+        order.addFirst(url);
     }
 
     public ClusterView cluster() {
@@ -106,13 +113,13 @@ public final class ApiClient implements AutoCloseable {
     /** Tries each endpoint, and then once more those that were overloaded or had no leader. */
     public Response send(Request request) {
         Map<String, String> failures = new LinkedHashMap<>();
-        List<String> candidates = new ArrayList<>(order);
+        List<String> candidates = new ArrayList<>(urls());
         for (int round = 0; round < ROUNDS && !candidates.isEmpty(); round++) {
             Deadline.after(timeout).pause(RETRY_PAUSE.multipliedBy(round));
             for (String url : List.copyOf(candidates)) {
                 try {
                     Response response = sendTo(url, request);
-                    order.addFirst(url);
+                    prefer(url);
                     return response;
                 } catch (CommandException e) {
                     if (e.exitCode() != ExitCode.UNAVAILABLE) {

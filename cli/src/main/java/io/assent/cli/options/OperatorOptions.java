@@ -16,8 +16,7 @@ public final class OperatorOptions {
             paramLabel = "NAME",
             description = "Your name. Default: that of your own credential, which you cannot override, or else your"
                     + " login name.")
-    @Nullable
-    String by;
+    volatile @Nullable String by;
 
     /**
      * Posts a change. Only the coordinator knows whether the credential has a name, so the login name is sent when it
@@ -26,13 +25,15 @@ public final class OperatorOptions {
      * @param body creates the request body for a name, which may be null
      */
     public Response post(ApiClient client, String path, Function<@Nullable String, Object> body) {
+        String name = by;
         try {
-            return client.send(Request.change("POST", path, body.apply(by)));
+            return client.send(Request.change("POST", path, body.apply(name)));
         } catch (ErrorResponseException e) {
-            if (by != null || !e.isAboutField("by")) {
+            if (name != null || !e.isAboutField("by")) {
                 throw e;
             }
-            return client.send(Request.change("POST", path, body.apply(System.getProperty("user.name"))));
+            by = System.getProperty("user.name");
+            return client.send(Request.change("POST", path, body.apply(by)));
         }
     }
 }

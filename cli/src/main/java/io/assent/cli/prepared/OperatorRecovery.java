@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * Determines the outcomes of the branches that stay prepared, and completes the selected ones.
  *
  * <p>A branch is selected only with an outcome that its participant's recovery would accept, or by an operator's decision
- * about a transaction whose outcome is lost. Such an outcome never changes, so it does not matter whether the service is
+ * about a transaction whose outcome is lost or about a resolved branch. Such an outcome never changes, so it does not matter whether the service is
  * running. The selection is checked before the first change.
  */
 final class OperatorRecovery {
@@ -85,6 +85,14 @@ final class OperatorRecovery {
                 .toList();
         if (branches.isEmpty()) {
             throw refusal(transaction, "No given database has a prepared branch of it. Check the ID and --database.");
+        }
+        List<Branch> resolved = branches.stream()
+                .filter(branch -> verdictOf(branch) == Verdict.RESOLVED)
+                .toList();
+        if (!resolved.isEmpty()) {
+            // The other branches follow the transaction's outcome, whatever an operator has done about these.
+            resolved.forEach(branch -> selected.put(branch, commit));
+            return;
         }
         for (Branch branch : branches) {
             Verdict verdict = verdictOf(branch);

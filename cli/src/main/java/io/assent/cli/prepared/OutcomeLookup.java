@@ -58,6 +58,7 @@ final class OutcomeLookup {
                     switch (outcomes.getOrDefault(itemOf(branch), "PENDING")) {
                         case "COMMITTED" -> verdicts.put(branch, Verdict.COMMITTED);
                         case "ABORTED" -> verdicts.put(branch, Verdict.ABORTED);
+                        case "RESOLVED" -> verdicts.put(branch, Verdict.RESOLVED);
                         case "EXPIRED" -> expired.add(branch);
                         default -> {}
                     }
@@ -82,8 +83,9 @@ final class OutcomeLookup {
         client.send(Request.query(ApiPaths.OUTCOMES_LOOKUP, new LookupRequest(items)))
                 .as(LookupAnswer.class)
                 .outcomes()
-                .forEach(item ->
-                        outcomes.put(new LookupRequest.Item(item.transaction(), item.branch()), item.outcome()));
+                .forEach(item -> outcomes.put(
+                        new LookupRequest.Item(item.transaction(), item.branch()),
+                        item.resolution() == null ? item.outcome() : "RESOLVED"));
         return outcomes;
     }
 

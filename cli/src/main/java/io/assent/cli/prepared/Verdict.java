@@ -9,6 +9,10 @@ enum Verdict {
     EXPIRED("The coordinators were restored, or their retention has passed, so you must decide. Once the databases of"
             + " all services are named, use --commit ID if one of them has committed, and otherwise --roll-back ID. The"
             + " runbook has the exception for an optional call that has failed."),
+    RESOLVED(
+            "An operator has resolved the branch, so its work may have been applied manually. \"assent transactions show"
+                    + " ID\" has the reason. Check the data. Use --roll-back ID if the work is already there or is unwanted, and"
+                    + " otherwise --commit ID."),
     FOREIGN("Another cluster began the transaction, so the branch is left alone. Name that cluster in --endpoints. Only"
             + " if it is permanently gone, add --cluster-lost to treat the transaction as expired.");
 

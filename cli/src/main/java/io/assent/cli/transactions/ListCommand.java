@@ -45,6 +45,9 @@ public final class ListCommand implements Callable<Integer> {
                 .as(TransactionsView.class);
         Printer printer = options.printer();
         printer.result(found, lines(found));
+        Stream.ofNullable(found.gaps())
+                .flatMap(List::stream)
+                .forEach(gap -> printer.progress(gap.node() + ": " + gap.reason()));
         PageOptions.printNext(printer, found.next());
         return printer.warn(found.missing().stream()
                 .map(missing -> "The list may be incomplete. " + missing.node() + ": " + missing.reason())

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code assent transactions resolve}. */
 @Command(
         name = "resolve",
-        description = "Record how a stuck branch ended. Unsafe if its participant may return with the branch prepared.")
+        description = "Record how a stuck branch ended. A branch that is still prepared then waits for you.")
 public final class ResolveCommand implements Callable<Integer> {
 
     private static final int AWAITS_CONFIRMATION = 202;
@@ -64,7 +64,13 @@ public final class ResolveCommand implements Callable<Integer> {
             return ExitCode.PENDING.code();
         }
         TransactionView transaction = response.as(TransactionView.class);
-        options.printer().result(transaction, new TransactionReport(transaction, null).lines());
+        TransactionReport report = new TransactionReport(transaction, null);
+        options.printer().result(transaction, report.lines());
+        if (!report.hasResolutionOf(branch)) {
+            options.printer()
+                    .progress("No resolution is on record. The branch had already ended with that outcome, or the"
+                            + " leader's release records none.");
+        }
         return ExitCode.OK.code();
     }
 }

@@ -6,9 +6,11 @@ import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.EventsView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.ReasonView;
+import io.assent.protocol.api.ResolutionView;
 import io.assent.protocol.api.TransactionView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The result of {@code assent transactions show}. The timeline is null if it was not available. */
@@ -80,6 +82,25 @@ record TransactionReport(
                     "Heuristic",
                     each.branch() + ": " + each.kind() + (Boolean.TRUE.equals(each.resolved()) ? " (resolved)" : ""));
         }
+        for (ResolutionView each : resolutions()) {
+            table.row(
+                    "Resolution",
+                    "%s: %s by %s at %s: %s"
+                            .formatted(
+                                    each.branch(),
+                                    each.outcome(),
+                                    each.requestedBy() == null ? each.by() : each.requestedBy() + " and " + each.by(),
+                                    each.at(),
+                                    Text.oneLine(each.reason())));
+        }
         return table;
+    }
+
+    private List<ResolutionView> resolutions() {
+        return Objects.requireNonNullElse(transaction.resolutions(), List.of());
+    }
+
+    boolean hasResolutionOf(String branch) {
+        return resolutions().stream().anyMatch(each -> each.branch().equals(branch));
     }
 }

@@ -5,16 +5,19 @@ import static io.assent.system.resolver.PreparedBranchesFixture.PAYEE;
 import static io.assent.system.resolver.PreparedBranchesFixture.PAYER;
 import static io.assent.system.resolver.PreparedBranchesFixture.PREPARED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.Base64;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code assent prepared-branches} on PostgreSQL and MariaDB. */
@@ -57,6 +60,37 @@ class PreparedBranchesIT extends PreparedBranchesContract {
         payer().administer(grant);
         branches(OK, "--complete");
         assertThat(fixture.stateOf(id, PAYER)).isEqualTo("C 1 0");
+    }
+
+    @Test
+    void retiresAServiceExceptForACommitThatItsDatabaseLacks() throws IOException, SQLException {
+        String committed = fixture.commit(fixture.prepare(Protocol.TWO_PHASE, PAYER), PAYER, "stock");
+        String lost = fixture.commit(fixture.prepare(Protocol.TWO_PHASE), PAYER, "stock");
+        await().atMost(Timeouts.CONDITION)
+                .untilAsserted(() -> assertThat(fixture.assent(OK, "transactions list --attention --limit=500"))
+                        .contains(committed, lost));
+        String retire = "retire-service payer --reason=gone";
+
+        assertThat(fixture.assent(3, retire + " --dry-run")).containsPattern("Prepared branches completed +1");
+        assertThat(fixture.stateOf(committed, PAYER)).isEqualTo("- 0 0");
+        assertThat(fixture.assent(3, retire)).contains(lost + ": The transaction is COMMITTED, but the database lacks");
+
+        assertThat(fixture.stateOf(committed, PAYER)).isEqualTo("C 1 0");
+        assertThat(fixture.assent(OK, "transactions show " + committed)).contains("payer: COMMITTED by");
+        assertThat(fixture.assent(OK, "transactions show " + lost)).doesNotContain("Resolution");
+    }
+
+    @Test
+    @Tag("L17")
+    void leavesAResolvedBranchToTheOperatorsOwnDecision() throws IOException, SQLException {
+        String id = fixture.commit(fixture.prepare(Protocol.TWO_PHASE, PAYER, PAYEE), PAYER, PAYEE);
+        fixture.assent(OK, "transactions resolve --branch=payee --outcome=COMMITTED --reason=booked " + id);
+
+        assertThat(branches(PREPARED, "--complete")).containsPattern(id + " +payee +\\S+ +RESOLVED +PREPARED");
+        assertThat(fixture.stateOf(id, PAYER)).isEqualTo("C 1 0");
+
+        branches(OK, "--roll-back=" + id);
+        assertThat(fixture.stateOf(id, PAYEE)).isEqualTo("A 0 0");
     }
 
     @Test

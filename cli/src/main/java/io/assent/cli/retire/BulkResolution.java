@@ -1,0 +1,111 @@
+package io.assent.cli.retire;
+
+import io.assent.cli.client.Response;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.options.OperatorOptions;
+import io.assent.cli.output.CommandException;
+import io.assent.cli.output.ExitCode;
+import io.assent.protocol.Outcome;
+import io.assent.protocol.api.ResolutionRequest;
+import io.assent.protocol.wire.ApiPaths;
+import io.assent.protocol.wire.Urls;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/** Resolves one participant's branches in many transactions. Concurrent requests share the leader's log entries. */
+final class BulkResolution {
+
+    private static final int SENDERS = 32;
+    private static final int PROGRESS_INTERVAL = 500;
+    private static final int AWAITS_CONFIRMATION = 202;
+
+    private final GlobalOptions options;
+    private final OperatorOptions operator;
+    private final String participant;
+    private final String reason;
+    private final Map<String, Outcome> resolved = new ConcurrentHashMap<>();
+    private final Map<String, String> refused = new ConcurrentHashMap<>();
+    private final AtomicInteger awaitingConfirmation = new AtomicInteger();
+    private final AtomicInteger sent = new AtomicInteger();
+
+    BulkResolution(GlobalOptions options, OperatorOptions operator, String participant, String reason) {
+        this.options = options;
+        this.operator = operator;
+        this.participant = participant;
+        this.reason = reason;
+    }
+
+    /**
+     * Records the given state of each transaction's branch.
+     *
+     * @throws CommandException at the first failure that concerns more than its transaction
+     */
+    void send(Map<String, Outcome> states) {
+        Queue<Map.Entry<String, Outcome>> queue = new ConcurrentLinkedQueue<>(states.entrySet());
+        CompletableFuture<?>[] senders = Stream.generate(
+                        () -> CompletableFuture.runAsync(() -> drain(queue, states.size()), Thread::startVirtualThread))
+                .limit(SENDERS)
+                .toArray(CompletableFuture<?>[]::new);
+        try {
+            CompletableFuture.allOf(senders).join();
+        } catch (CompletionException e) {
+            if (!(e.getCause() instanceof CommandException failure)) {
+                throw e;
+            }
+            throw new CommandException(
+                    failure.exitCode(),
+                    "Stopped after " + sent + " of " + states.size() + " resolutions. " + failure.getMessage());
+        }
+    }
+
+    private void drain(Queue<Map.Entry<String, Outcome>> queue, int total) {
+        try {
+            for (var next = queue.poll(); next != null; next = queue.poll()) {
+                resolve(next.getKey(), next.getValue());
+                int count = sent.incrementAndGet();
+                if (count % PROGRESS_INTERVAL == 0) {
+                    options.printer().progress("Sent " + count + " of " + total + " resolutions.");
+                }
+            }
+        } finally {
+            queue.clear(); // Stops the other senders after a failure.
+        }
+    }
+
+    private void resolve(String id, Outcome state) {
+        try {
+            Response response = operator.post(
+                    options.client(),
+                    Urls.expand(ApiPaths.TRANSACTION_RESOLUTION, id),
+                    by -> new ResolutionRequest(participant, state.name(), by, reason));
+            if (response.status() == AWAITS_CONFIRMATION) {
+                awaitingConfirmation.incrementAndGet();
+            } else {
+                resolved.put(id, state);
+            }
+        } catch (CommandException e) {
+            if (e.exitCode() != ExitCode.REJECTED) {
+                throw e;
+            }
+            refused.put(id, String.valueOf(e.getMessage()));
+        }
+    }
+
+    Map<String, Outcome> resolved() {
+        return resolved;
+    }
+
+    Map<String, String> refused() {
+        return refused;
+    }
+
+    int awaitingConfirmation() {
+        return awaitingConfirmation.get();
+    }
+}
