@@ -9240,6 +9240,14 @@ components:
             response is complete
           items:
             $ref: "#/components/schemas/MissingNodeView"
+        gaps:
+          type:
+          - array
+          - "null"
+          description: "the nodes that have crashed in the period of this page, and\
+            \ so may lack transactions permanently"
+          items:
+            $ref: "#/components/schemas/MissingNodeView"
       required:
       - missing
       - transactions

@@ -10,7 +10,7 @@ const CODES = new Map([
   ["UNREACHABLE", "A participant was lost, or did not vote in time"],
   ["BRANCH_MISMATCH", "The commit request listed different branches"],
   ["COORDINATOR_LOST", "The leader failed before the decision"],
-  ["PRESUMED", "The leader had no record of the transaction"],
+  ["PRESUMED", "No commit was recorded, and the cause is unknown"],
   ["OPERATOR", "An operator aborted the transaction"],
   ["DEADLOCK", "The transaction was the victim of a deadlock"],
 ]);

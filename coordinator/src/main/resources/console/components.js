@@ -161,10 +161,10 @@ export function renderActions(transaction) {
 }
 
 /** Renders a warning for a failed request, or for each node that did not contribute to a response. */
-export function renderMissingData({ missing = [], failure }) {
+export function renderMissingData({ missing = [], gaps = [], failure }) {
+  const render = (style, { node, reason }) =>
+    h("p", { class: style, "data-key": `${node} ${reason}` }, `Data may be incomplete. ${node}: ${reason}`);
   return failure
     ? h("p", { class: "notice warn" }, "This data could not be loaded. ", failure)
-    : missing.map(({ node, reason }) =>
-        h("p", { class: "notice warn", "data-key": `${node} ${reason}` }, `Data may be incomplete. ${node}: ${reason}`),
-      );
+    : [missing.map(node => render("notice warn", node)), gaps.map(node => render("secondary", node))];
 }

@@ -10,6 +10,14 @@ export function isResolvable(transaction) {
   return RESOLVABLE_CODES.has(transaction.attention?.code) && findUnresolvedBranches(transaction).length > 0;
 }
 
+export function findResolution({ resolutions }, participant) {
+  return resolutions?.find(({ branch }) => branch === participant);
+}
+
+export function formatAuthors({ requestedBy, by }) {
+  return requestedBy ? `${requestedBy} and ${by}` : by;
+}
+
 /** Returns the participants that have an unresolved heuristic outcome or have not acknowledged the outcome. */
 function findUnresolvedBranches({ outcome, branches, heuristics }) {
   const heuristic = heuristics.filter(({ resolved }) => !resolved).map(({ branch }) => branch);
@@ -92,8 +100,8 @@ function renderConsequences({ outcome, heuristics }, formData) {
       h(
         "p",
         {},
-        `Continue only if ${branch} is permanently lost. If it returns, it commits its prepared changes a second` +
-          " time, unless you have already ended the prepared branch in its database.",
+        `Continue only if ${branch} is permanently lost. If its branch is still prepared, that keeps its locks until` +
+          " you decide it with “assent prepared-branches”.",
       ),
     selectedOutcome &&
       selectedOutcome !== outcome &&
@@ -113,9 +121,12 @@ function submit(dialog, transaction, form) {
 
 function renderResult({ branch, outcome }, transaction) {
   const remaining = findUnresolvedBranches(transaction).filter(name => name !== branch);
+  const isRecorded = findResolution(transaction, branch);
   return renderMessage(
-    "Resolved",
-    `${branch} is recorded as ${outcome}. The transaction is still ${transaction.outcome}.`,
+    isRecorded ? "Resolved" : "No resolution is on record",
+    isRecorded
+      ? `${branch} is recorded as ${outcome}. The transaction is still ${transaction.outcome}.`
+      : `${branch} had already ended as ${outcome}, or the leader's release records no resolutions.`,
     remaining.length > 0 ? `Unresolved branches: ${remaining.join(", ")}.` : "No unresolved branches remain.",
   );
 }

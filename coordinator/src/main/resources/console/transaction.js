@@ -14,7 +14,7 @@ import {
   renderResolveButton,
 } from "./components.js";
 import { h } from "./dom.js";
-import { isResolvable } from "./resolution.js";
+import { findResolution, formatAuthors, isResolvable } from "./resolution.js";
 import { renderInstant } from "./time.js";
 import { renderTimeline } from "./timeline.js";
 import { formatElapsed, isInProgress, listBranches } from "./transaction-table.js";
@@ -39,7 +39,8 @@ export async function load({ id }) {
   }
   const history = await requestOptional(`${path}/events`);
   const result = await findSearchResult(transaction, history);
-  return { ...result, isLocalRead, history };
+  const { pending } = result.transactions[0].attention ? await requestOptional(`${path}/resolution`) : {};
+  return { ...result, gaps: [], isLocalRead, history, pending };
 }
 
 /**
@@ -101,6 +102,8 @@ export function render(data) {
       ),
     renderMissingData(data),
     transaction.attention && renderAttention(transaction),
+    data.pending?.map(renderPendingResolution),
+    renderInconsistentBranches(transaction),
     transaction.reason && renderAbortReason(transaction.reason),
     isAbortable(transaction) && h("p", { class: "buttons", "data-key": "buttons" }, renderAbortButton(transaction)),
     renderTimeline(data.history, isInProgress(transaction)),
@@ -109,7 +112,7 @@ export function render(data) {
       "div",
       { class: "tiles" },
       branches.length === 0 && h("p", {}, "No branches are known."),
-      branches.map(branch => renderBranch(branch, transaction.heuristics)),
+      branches.map(branch => renderBranch(branch, transaction)),
     ),
     h("div", { class: "tiles" }, renderTimes(transaction), renderDetails(transaction)),
   ];
@@ -131,13 +134,37 @@ function renderAttention(transaction) {
   );
 }
 
-function renderBranch({ participant, state, vote, endpoint, fallbackEndpoint, attempts, lastError }, heuristics) {
-  const heuristic = heuristics.find(({ branch }) => branch === participant);
+function renderInconsistentBranches({ outcome, resolutions }) {
+  return resolutions
+    ?.filter(resolution => resolution.outcome !== outcome)
+    .map(({ branch, outcome: state }) =>
+      h(
+        "p",
+        { class: "notice bad", "data-key": `inconsistent ${branch}` },
+        `The transaction is ${outcome}, but an operator has recorded the branch of ${branch} as ${state}.`,
+      ),
+    );
+}
+
+function renderPendingResolution({ branch, outcome, by, reason, confirmBefore }) {
+  return h(
+    "p",
+    { class: "notice warn", "data-key": `pending ${branch} ${outcome}` },
+    `${by} has asked to resolve ${branch} as ${outcome} (${reason}). Another operator must confirm that before `,
+    h("time", { datetime: confirmBefore }, new Date(confirmBefore).toLocaleTimeString()),
+    ".",
+  );
+}
+
+function renderBranch({ participant, state, vote, endpoint, fallbackEndpoint, attempts, lastError }, transaction) {
+  const heuristic = transaction.heuristics.find(({ branch }) => branch === participant);
+  const resolution = findResolution(transaction, participant);
   return h(
     "section",
     { class: "card", "data-key": `branch ${participant}` },
     h("h3", {}, participant, " ", heuristic ? renderHeuristic(heuristic) : renderBadge(state)),
     renderProperties([
+      ["Resolved as", resolution && `${resolution.outcome} by ${formatAuthors(resolution)}: ${resolution.reason}`],
       ["Vote", state && (vote ?? "none")],
       ["Last error", lastError],
       ["Messages", attempts],
@@ -178,7 +205,7 @@ function renderDetails(transaction) {
     renderProperties([
       ["Outcome", outcome ?? "undecided"],
       ["Initiator", initiator],
-      ["Labels", formatLabels(transaction)],
+      ["Labels", transaction.labels ? formatLabels(transaction) : "unknown"],
       ["Protocol", protocol],
       ["Group", group],
       ["Term", term],

@@ -93,12 +93,23 @@ class ConsoleKilledLeaderIT {
         assertOnlyAnOperatorIsOfferedActions();
         assertDialogOfUnconfirmedRollback(aborted);
 
+        String overdrawn = begin("{'name':'withdrawal'}");
+        post(overdrawn + "/abort", "{'message':'[bank-a: 409]'}").expect(200);
+        String lost = begin("{'name':'payout'}");
+        post(lost + "/commit", "{'await':'DECISION','branches':[{'participant':'vault'," + gone + "}]}")
+                .expect(200);
+        post(lost + "/resolution", "{'branch':'vault','outcome':'ABORTED','by':'berta','reason':'Disk lost'}")
+                .expect(200);
+
         nodes.kill(firstLeader);
 
         browser.awaitAfterRefresh("h1", "Coordinator " + firstLeader + " does not respond");
         await().atMost(TIMEOUT).until(() -> nodes.ids().contains(leader()) && !leader().equals(firstLeader));
         browser.awaitAfterRefresh("[data-key=coordinators]", "Leader: " + leader());
         browser.saveScreenshots("leader-killed");
+        assertDetailsHaveSurvived(stuck, aborted, lost);
+        browser.open(api.url() + "/console/#/transactions/" + overdrawn);
+        browser.awaitAfterRefresh("main", overdrawn, "unknown while " + firstLeader + " does not respond");
         resolveUnderTheNameInTheToken(stuck);
         assertHeadlineDistrustsADeadLeader();
         assertPageWithoutQuorumAndWithoutItsNode();
@@ -210,7 +221,7 @@ class ConsoleKilledLeaderIT {
                     .isEqualTo("EXPIRED");
         }
 
-        browser.awaitAfterRefresh("h1", "bank-a holds locks of transactions that no coordinator knows");
+        browser.awaitAfterRefresh("h1", "bank-a holds locks that only an operator can free");
         assertThat(browser.text()).contains(expired, "assent prepared-branches");
         browser.saveScreenshots("service-holds-locks");
         browser.assertFitsANarrowWindow();
@@ -249,6 +260,19 @@ class ConsoleKilledLeaderIT {
         browser.read("history.back()");
         awaitClosedDialog();
         browser.awaitAfterRefresh("main", "Coordinators", "depot: rollback not confirmed");
+    }
+
+    private void assertDetailsHaveSurvived(String stuck, String aborted, String lost) {
+        browser.open(api.url() + "/console/#/transactions?label=reference:rent");
+        browser.awaitAfterRefresh("tbody", stuck.substring(32), "transfer");
+        browser.open(api.url() + "/console/#/transactions/" + aborted);
+        browser.awaitAfterRefresh("main", aborted, "refund", "depot has not confirmed its rollback");
+        browser.open(api.url() + "/console/#/transactions/" + lost);
+        browser.awaitAfterRefresh("main", "payout", "recorded the branch of vault as ABORTED", "by berta: Disk lost");
+
+        Api.Reply second =
+                post(lost + "/resolution", "{'branch':'vault','outcome':'COMMITTED','by':'carl','reason':'r'}");
+        assertThat(second.expect(409).text("/detail")).contains("already resolved as ABORTED by berta");
     }
 
     private void resolveUnderTheNameInTheToken(String id) {

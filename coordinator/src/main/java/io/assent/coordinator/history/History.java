@@ -15,6 +15,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +62,7 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
     private final SteadyClock clock;
     private final Timeouts timeouts;
     private final HistoryStore store;
+    private final CrashMarks marks;
     private final ArrayBlockingQueue<Pending> queue = new ArrayBlockingQueue<>(CAPACITY);
     private final AtomicLong queuedBytes = new AtomicLong();
     private final long maxQueuedBytes = HeapShare.HISTORY.bytes();
@@ -95,6 +97,10 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
         this.clock = clock;
         this.timeouts = timeouts;
         store = new HistoryStore(node.dataDir(), properties.minFree().toBytes());
+        marks = new CrashMarks(
+                node.dataDir(),
+                clock.millis(),
+                clock.millis() - properties.retention().toMillis());
         droppedCommits = counter(meters, "committed");
         droppedAborts = counter(meters, "aborted");
         writer = Thread.ofPlatform().name("assent-history").daemon().unstarted(this::run);
@@ -150,12 +156,14 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
                 LockSupport.parkNanos(this, PRUNE_NANOS);
             } else {
                 idle.set(false);
+                tryStore(marks::open);
                 if (queue.size() < MAX_BATCH_SIZE && queuedBytes.get() < MAX_BATCH_BYTES && !closed) {
                     LockSupport.parkNanos(this, BATCH_NANOS); // Let the batch fill; larger batches cost less.
                 }
                 writeBatch();
             }
         }
+        tryStore(marks::close);
     }
 
     private void writeBatch() {
@@ -176,12 +184,16 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
         }
     }
 
+    private interface Operation {
+        void run() throws IOException;
+    }
+
     /** Runs a store operation and returns whether it succeeded. Warns only once until a batch is written again. */
-    private boolean tryStore(Runnable operation) {
+    private boolean tryStore(Operation operation) {
         try {
             operation.run();
             return true;
-        } catch (RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             if (!failing) {
                 LOG.warn("Failed to write the transaction history. Transaction processing is not affected.", e);
             }
@@ -196,6 +208,11 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
     /** Returns the stored entry of a transaction that finished on this node, if any. */
     Optional<FinishedTransaction> find(TransactionId id) {
         return read(() -> store.find(id), Optional.empty());
+    }
+
+    /** Returns the times at which this node has restarted after a crash as a leader, newest first. */
+    public List<Long> restartsAfterCrashes() {
+        return marks.restarts();
     }
 
     @Override

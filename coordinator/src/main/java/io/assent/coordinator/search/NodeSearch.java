@@ -105,7 +105,7 @@ final class NodeSearch {
                 criteria.latest(now),
                 newest::canAccept,
                 listed -> offer(newest, listed, criteria, ended -> null, now));
-        return new NodeSearchResult.Past(newest.newestFirst(), newest.hasMore(), !all);
+        return new NodeSearchResult.Past(newest.newestFirst(), newest.hasMore(), !all, history.restartsAfterCrashes());
     }
 
     private static void offer(

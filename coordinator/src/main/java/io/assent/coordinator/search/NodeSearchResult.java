@@ -2,6 +2,7 @@ package io.assent.coordinator.search;
 
 import io.assent.protocol.api.FoundTransactionView;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One node's search results, returned to the node that queries the cluster.
@@ -19,9 +20,14 @@ record NodeSearchResult(List<Integer> leads, Part found, Part copied, Past past)
      *
      * @param more whether there are older matches
      * @param cutOff whether the scan timed out or failed before it had covered all candidates
+     * @param restarts when the node has restarted after a crash, newest first; null if its release does not know that
      */
-    record Past(List<FoundTransactionView> transactions, boolean more, boolean cutOff) {
-        static final Past NONE = new Past(List.of(), false, false);
+    record Past(
+            List<FoundTransactionView> transactions,
+            boolean more,
+            boolean cutOff,
+            @Nullable List<Long> restarts) {
+        static final Past NONE = new Past(List.of(), false, false, List.of());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.assent.coordinator.search;
 
 import io.assent.coordinator.rest.OverloadGuard;
+import io.assent.coordinator.rest.Views;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
@@ -90,7 +91,28 @@ final class SearchController {
                                 + ". Only its transactions that are recorded in the log are shown."));
             }
         }
-        return merge(criteria, results, led, missing);
+        TransactionsView page = merge(criteria, results, led, missing);
+        long oldest = page.next() == null
+                ? criteria.from()
+                : Position.of(page.transactions().getLast()).bornAt();
+        List<MissingNodeView> gaps = new ArrayList<>();
+        reportCrashes(layout.self().id(), results.getFirst(), oldest, gaps);
+        responses.byNode().forEach((node, result) -> reportCrashes(node, result, oldest, gaps));
+        return new TransactionsView(page.transactions(), page.next(), page.missing(), gaps);
+    }
+
+    private static void reportCrashes(String node, NodeSearchResult result, long since, List<MissingNodeView> gaps) {
+        List<Long> restarts = Stream.ofNullable(result.past().restarts())
+                .flatMap(List::stream)
+                .filter(at -> at >= since)
+                .toList();
+        if (!restarts.isEmpty()) {
+            gaps.add(new MissingNodeView(
+                    node,
+                    "The node has crashed " + (restarts.size() == 1 ? "" : restarts.size() + " times, most recently ")
+                            + "before " + Views.instant(restarts.getFirst())
+                            + ". The transactions that it was leading then, or had just finished, may be missing."));
+        }
     }
 
     private static void reportIncompleteHistory(String node, NodeSearchResult result, List<MissingNodeView> missing) {

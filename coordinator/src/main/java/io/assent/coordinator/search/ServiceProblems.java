@@ -89,8 +89,9 @@ record ServiceProblems(List<Endpoint> endpoints, RecentOutcomes outcomes, List<L
         return new Problem(
                 "HOLDS_LOCKS",
                 service,
-                service + " holds locks of transactions that no coordinator knows",
-                service + " has repeatedly looked up the expired outcome of at least " + transactions(branches.size())
+                service + " holds locks that only an operator can free",
+                service + " has repeatedly looked up the expired or resolved outcome of at least "
+                        + transactions(branches.size())
                         + ", most recently " + latest.transaction() + ", " + latest.ageMillis() / 1000
                         + " s ago. A prepared branch keeps its locks until an operator decides it.",
                 "Run \"assent prepared-branches\" with the databases of all services, as in \"The outcome of a branch"

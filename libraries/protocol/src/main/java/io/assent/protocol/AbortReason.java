@@ -26,7 +26,7 @@ public record AbortReason(
         BRANCH_MISMATCH,
         /** The leader that began the transaction failed, and left too little state for its successor to commit it. */
         COORDINATOR_LOST,
-        /** The leader that began the transaction no longer has a record of it, so it is presumed aborted. */
+        /** No commit was recorded, and the cause of the abort is unknown. */
         PRESUMED,
         /** An operator aborted the transaction. The message has the name and the explanation. */
         OPERATOR,
