@@ -51,16 +51,16 @@ class OperatorAbortTest {
     @BeforeEach
     void aborts() {
         id = group.issue();
-        respondWith(AbortReason.Code.OPERATOR);
+        respondWith(new AbortReason(AbortReason.Code.OPERATOR, null, "Aborted by carl: hung"));
     }
 
-    private void respondWith(AbortReason.Code code) {
+    private void respondWith(AbortReason reason) {
         group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(
                         id,
                         Transaction.State.ABORTED,
                         Outcome.ABORTED,
-                        AbortReason.of(code),
+                        reason,
                         List.of(FakeGroup.branch("bank-b"))),
                 false));
     }
@@ -75,16 +75,19 @@ class OperatorAbortTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            anna | ""                                  | OPERATOR, branch=null, message=Aborted by anna]
-            anna | {'message':'stuck','operator':false} | OPERATOR, branch=null, message=Aborted by anna: stuck]
-            both | {'message':'stuck','operator':true}  | OPERATOR, branch=null, message=Aborted by both: stuck]
-            both | {'message':'failed'}                 | INITIATOR, branch=null, message=failed]
+            anna | ""                                  | OPERATOR  | Aborted by anna
+            anna | {'message':'stuck','operator':false} | OPERATOR  | Aborted by anna: stuck
+            both | {'message':'stuck','operator':true}  | OPERATOR  | Aborted by both: stuck
+            both | {'message':'failed'}                 | INITIATOR | failed
             """)
-    void recordsTheOperatorUnlessTheCallerActsAsAnInitiator(String client, String body, String reason) {
+    void recordsTheOperatorUnlessTheCallerActsAsAnInitiator(String client, String body, AbortReason.Code code, String message) {
+        AbortReason reason = new AbortReason(code, null, message);
+        respondWith(reason);
+
         assertThat(abort(client, body).expect(200).text("/branches/0/participant"))
                 .isEqualTo("bank-b");
 
-        assertThat(group.lastRequest().argument()).asString().contains(reason);
+        assertThat(group.lastRequest().argument()).isEqualTo(reason);
     }
 
     @ParameterizedTest
@@ -104,8 +107,14 @@ class OperatorAbortTest {
     }
 
     @Test
+    void aSecondOperatorLearnsWhoWasFirst() {
+        assertThat(abort("anna", "").expect(ProblemType.TRANSACTION_ABORTED).text("/detail"))
+                .contains("Aborted by carl: hung", "nothing was changed");
+    }
+
+    @Test
     void refusesATransactionThatHasAbortedForAnotherReason() {
-        respondWith(AbortReason.Code.TIMEOUT);
+        respondWith(AbortReason.of(AbortReason.Code.TIMEOUT));
 
         assertThat(abort("anna", "").expect(ProblemType.TRANSACTION_ABORTED).text("/detail"))
                 .contains("already aborted because of TIMEOUT");

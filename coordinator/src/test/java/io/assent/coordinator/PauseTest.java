@@ -40,6 +40,7 @@ class PauseTest {
             {'participants':[]}       | participants
             {'participants':[null]}   | participants
             {'participants':['a, b']} | participants
+            {'participants':[['a']]}  | participants[0]
             """)
     void rejectsAnInvalidField(String body, String field) {
         assertThat(api.post("/v1/pauses", body)

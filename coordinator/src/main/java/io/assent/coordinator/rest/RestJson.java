@@ -34,7 +34,9 @@ import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.cfg.CoercionAction;
 import tools.jackson.databind.cfg.CoercionInputShape;
+import tools.jackson.databind.deser.jdk.StringDeserializer;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.type.LogicalType;
 
 /**
@@ -72,6 +74,9 @@ class RestJson {
         }
     }
 
+    /** Replaces Jackson's own deserializer, with which a list of strings reads into a nested list and loses its place. */
+    static final class ElementDeserializer extends StringDeserializer {}
+
     /** The strict mapper. It is not a bean, so that it is not injected anywhere else. */
     static final JsonMapper STRICT = strictMapper();
 
@@ -104,6 +109,7 @@ class RestJson {
                         config -> config.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
                                 .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
+                .addModule(new SimpleModule().addDeserializer(String.class, new ElementDeserializer()))
                 .addMixIn(BeginRequest.class, ScalarLabels.class)
                 .addMixIn(TransactionView.class, AbsentResolutions.class)
                 .addMixIn(FoundTransactionView.class, AbsentResolutions.class)

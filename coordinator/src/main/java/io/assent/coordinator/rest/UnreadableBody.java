@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.exc.InputCoercionException;
 import tools.jackson.core.exc.StreamReadException;
-import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
 
@@ -37,9 +36,6 @@ final class UnreadableBody {
             return ofField(
                     path(read),
                     "has a duplicate key: " + read.getOriginalMessage().replaceFirst("^[^\"]*", ""));
-        }
-        if (cause instanceof DatabindException shape && !shape.getPath().isEmpty()) {
-            return ofField(path(shape), "has the wrong type");
         }
         String where = cause instanceof StreamReadException malformed
                 ? "is not valid JSON: line " + malformed.getLocation().getLineNr() + ", column "
