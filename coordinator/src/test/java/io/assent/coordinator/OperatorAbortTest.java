@@ -57,11 +57,7 @@ class OperatorAbortTest {
     private void respondWith(AbortReason reason) {
         group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(
-                        id,
-                        Transaction.State.ABORTED,
-                        Outcome.ABORTED,
-                        reason,
-                        List.of(FakeGroup.branch("bank-b"))),
+                        id, Transaction.State.ABORTED, Outcome.ABORTED, reason, List.of(FakeGroup.branch("bank-b"))),
                 false));
     }
 
@@ -80,7 +76,8 @@ class OperatorAbortTest {
             both | {'message':'stuck','operator':true}  | OPERATOR  | Aborted by both: stuck
             both | {'message':'failed'}                 | INITIATOR | failed
             """)
-    void recordsTheOperatorUnlessTheCallerActsAsAnInitiator(String client, String body, AbortReason.Code code, String message) {
+    void recordsTheOperatorUnlessTheCallerActsAsAnInitiator(
+            String client, String body, AbortReason.Code code, String message) {
         AbortReason reason = new AbortReason(code, null, message);
         respondWith(reason);
 

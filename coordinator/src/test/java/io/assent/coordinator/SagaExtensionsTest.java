@@ -201,6 +201,7 @@ class SagaExtensionsTest extends SagaNodeFixture {
     void anOperatorsCancellationOfACancelledSagaIsRecordedAndKeepsItsCause() {
         String waiting = lra.start("");
         cancel(waiting, "exception No flight");
+        double finished = finishedSagas();
 
         for (String operator : List.of("anna", "berta")) {
             api.post(Lra.viewPathOf(waiting) + "/cancel", "{'by':'" + operator + "','reason':'Give up'}")
@@ -210,10 +211,18 @@ class SagaExtensionsTest extends SagaNodeFixture {
         assertThat(lra.status(waiting).expect(200).header("Assent-Reason")).hasValue("operator");
         assertThat(lra.view(waiting).text("/saga/cancelCause")).isEqualTo("EXCEPTION");
         assertThat(lra.view(waiting).text("/intervention/by")).isEqualTo("anna");
+        assertThat(finishedSagas()).isPositive().isEqualTo(finished);
     }
 
     private void cancel(String saga, String reason) {
         api.put(Lra.pathOf(saga) + "/cancel", "", "Assent-Reason", reason).expect(200);
+    }
+
+    private double finishedSagas() {
+        return meters.get("assent.sagas.finished")
+                .tag("outcome", "cancelled")
+                .counter()
+                .count();
     }
 
     private double cancellations(String cause) {

@@ -32,8 +32,10 @@ final class PostgresLog {
 
     private void check() throws SQLException {
         session.requirePrimary();
-        // pg_receivewal fills an archive through a replication connection.
-        if (!session.holds("SELECT " + ARCHIVES + " OR EXISTS (SELECT FROM pg_stat_replication)")) {
+        // pg_receivewal fills an archive through a replication connection, whereas a standby keeps none.
+        if (!session.holds(
+                "SELECT " + ARCHIVES
+                        + " OR EXISTS (SELECT FROM pg_stat_replication WHERE application_name IN ('pg_receivewal', 'barman_receive_wal'))")) {
             throw new CommandException(
                     ExitCode.USAGE,
                     "The server of " + session.url() + " does not archive its WAL, so it could not be recovered to a"

@@ -28,6 +28,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -54,6 +55,9 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
 
     /** The estimated size at which a batch ends. Writing or reading one takes several times as much heap. */
     private static final int MAX_BATCH_BYTES = 1536 * 1024;
+
+    /** Limits the cost of a service's read. Each batch of release 0.0.10 can span the IDs of several groups. */
+    private static final int MAX_BATCHES_PER_READ = 16;
 
     private static final long BATCH_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long PRUNE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -175,6 +179,15 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
             bytes += next.bytes();
         }
         queuedBytes.addAndGet(-bytes);
+        // The IDs of a batch with several groups would span those of most other batches, which a search by ID reads.
+        batch.stream()
+                .collect(Collectors.groupingBy(
+                        pending -> pending.transaction().id().group()))
+                .values()
+                .forEach(this::write);
+    }
+
+    private void write(List<Pending> batch) {
         boolean written =
                 tryStore(() -> store.write(batch.stream().map(Pending::finished).toList(), clock.millis()));
         if (written) {
@@ -217,7 +230,8 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
 
     @Override
     public Optional<Transaction> findTransaction(TransactionId id) {
-        return find(id).map(FinishedTransaction::reported);
+        return read(() -> store.find(id, MAX_BATCHES_PER_READ), Optional.<FinishedTransaction>empty())
+                .map(FinishedTransaction::reported);
     }
 
     /**

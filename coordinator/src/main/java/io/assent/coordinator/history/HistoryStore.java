@@ -218,13 +218,18 @@ final class HistoryStore implements AutoCloseable {
 
     /** Returns the most recently written entry of a transaction, if any. */
     Optional<FinishedTransaction> find(TransactionId id) {
+        return find(id, Integer.MAX_VALUE);
+    }
+
+    /** Acts like {@link #find(TransactionId)}, but reads only the newest batches that may have the transaction. */
+    Optional<FinishedTransaction> find(TransactionId id, int maxBatches) {
         if (!exists()) {
             return Optional.empty();
         }
         String text = id.toString();
         List<Long> numbers = client().sql(
-                        "SELECT number FROM batch WHERE id_last >= ? AND id_first <= ? ORDER BY number DESC")
-                .params(text, text)
+                        "SELECT number FROM batch WHERE id_last >= ? AND id_first <= ? ORDER BY number DESC LIMIT ?")
+                .params(text, text, maxBatches)
                 .query((row, any) -> row.getLong(1))
                 .list();
         return numbers.stream()

@@ -11,7 +11,6 @@ import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +39,7 @@ final class NoteKeeper {
     private final GroupState state;
     private final TransactionTable table;
     private final AppendPipeline pipeline;
-    private final Map<LogRecord, Write> inFlight = new IdentityHashMap<>();
+    private final IdentityHashMap<LogRecord, Write> inFlight = new IdentityHashMap<>();
     private long nextSweepAt;
 
     /** The horizon up to which the deletion of all notes has been requested. */

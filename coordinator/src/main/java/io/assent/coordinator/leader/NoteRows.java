@@ -7,8 +7,8 @@ import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.RowStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -18,9 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Lays out the {@linkplain TransactionNote notes} in a group's {@link RowStore}. The layout is persistent. Replicas
  * apply rows without interpreting them, so notes need no cluster version. Any thread may read.
  *
- * <p>A key consists of the number of a table and a transaction's birth, newest first. The sagas use the tables 1 to 8.
- * Table 9 has each note after its revision. Table 10 lists the retained notes, and table 11 those with an unconfirmed
- * rollback.
+ * <p>A key consists of a prefix and a transaction's birth, newest first. The sagas use the prefixes 1 to 8. Under 9 is
+ * each note after its revision. The prefix 10 lists the retained notes, and 11 those with an unconfirmed rollback.
  */
 record NoteRows(RowStore rows) {
 
@@ -35,7 +34,7 @@ record NoteRows(RowStore rows) {
     static LogRecord.RowsChanged change(@Nullable Stored before, @Nullable Stored after) {
         Horizon birth = Horizon.of(
                 Objects.requireNonNull(before == null ? after : before).note().id());
-        SortedMap<Bytes, Bytes> puts = new TreeMap<>();
+        NavigableMap<Bytes, Bytes> puts = new TreeMap<>();
         if (after != null) {
             keysOf(after.note()).forEach(key -> puts.put(key, Bytes.EMPTY));
             puts.put(key(NOTES, birth), Bytes.ofLong(after.revision()).concat(NoteCodec.encode(after.note())));

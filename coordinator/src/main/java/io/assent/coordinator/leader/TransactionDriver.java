@@ -199,9 +199,12 @@ final class TransactionDriver {
         return entry;
     }
 
-    /** Continues to report and to abort the branches whose rollbacks an earlier leader was waiting for. */
+    /**
+     * Continues to report and to abort the branches whose rollbacks an earlier leader was waiting for. The oldest
+     * come first, because only they fit if there are too many.
+     */
     void adoptUnconfirmedAborts() {
-        notes.rows().unconfirmed(context.settings().limits().openTransactions()).forEach(stored -> {
+        notes.rows().unconfirmed(Integer.MAX_VALUE).toList().reversed().forEach(stored -> {
             TransactionNote note = stored.note();
             OpenTransaction open = context.log().state().open(note.id());
             TransactionTable.Entry entry =

@@ -70,16 +70,11 @@ record TransactionNote(
     /** Adds these details to a view that lacks them. The view's own state is newer, and takes precedence. */
     Transaction addTo(Transaction view) {
         Abort aborted = view.outcome() == Outcome.ABORTED ? abort : null;
-        List<Resolution> allResolutions = view.resolutions().isEmpty() ? resolutions : view.resolutions();
         List<HeuristicOutcome> allHeuristics = new ArrayList<>(view.heuristics());
         for (HeuristicOutcome noted : heuristics) {
-            String participant = noted.participant();
-            if (allHeuristics.stream().noneMatch(each -> each.participant().equals(participant))) {
-                // The note was stored together with the resolution, and so before that had taken effect.
-                boolean resolved = noted.resolved()
-                        || allResolutions.stream()
-                                .anyMatch(each -> each.participant().equals(participant));
-                allHeuristics.add(new HeuristicOutcome(participant, noted.kind(), resolved));
+            // The log keeps a heuristic outcome until it is resolved, perhaps by a leader that writes no notes.
+            if (allHeuristics.stream().noneMatch(each -> each.participant().equals(noted.participant()))) {
+                allHeuristics.add(new HeuristicOutcome(noted.participant(), noted.kind(), true));
             }
         }
         return new Transaction(
@@ -95,6 +90,6 @@ record TransactionNote(
                 deadline == 0 ? view.deadline() : deadline,
                 aborted == null ? view.decidedAt() : aborted.at(),
                 view.completedAt(),
-                allResolutions);
+                view.resolutions().isEmpty() ? resolutions : view.resolutions());
     }
 }

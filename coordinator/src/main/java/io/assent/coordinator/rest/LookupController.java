@@ -36,6 +36,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Handles {@code POST /v1/outcomes/lookup}, with which recovering participants query the outcomes of many branches.
@@ -200,10 +201,11 @@ final class LookupController {
         return new BranchQuery(reply.transaction(), reply.branch());
     }
 
+    /** Avoids the strict mapper, because a node of a later release may return additional fields. */
     private Optional<LookupAnswer> parse(ResponseEntity<byte[]> reply) {
         try {
             return Optional.ofNullable(reply.getBody())
-                    .map(body -> RestJson.STRICT.readValue(body, LookupAnswer.class));
+                    .map(body -> JsonMapper.shared().readValue(body, LookupAnswer.class));
         } catch (JacksonException e) {
             LOG.warn("Failed to parse another node's response to an outcome lookup: {}", e.getMessage());
             return Optional.empty();

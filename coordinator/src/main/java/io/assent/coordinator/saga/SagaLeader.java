@@ -149,7 +149,7 @@ public final class SagaLeader {
                 after.cancelReason().ifPresent(context.counters()::recordCancellation);
             }
         }
-        if (after.phase() == SagaPhase.FINISHED) {
+        if (after.phase() == SagaPhase.FINISHED && (before == null || before.phase() != SagaPhase.FINISHED)) {
             context.counters().recordFinished(after);
         }
     }

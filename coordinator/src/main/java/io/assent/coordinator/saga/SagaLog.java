@@ -148,7 +148,10 @@ final class SagaLog {
         }
     }
 
-    /** Deletes finished sagas. They never change again, so their records need no turn. */
+    /**
+     * Deletes finished sagas without taking their turns. If an operator's cancellation changes one at that moment, the
+     * next leader deletes it.
+     */
     void delete(List<SagaRows.Deadline> finished) {
         finished.stream()
                 .flatMap(entry ->

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -102,8 +103,7 @@ final class SearchController {
     }
 
     private static void reportCrashes(String node, NodeSearchResult result, long since, List<MissingNodeView> gaps) {
-        List<Long> restarts = Stream.ofNullable(result.past().restarts())
-                .flatMap(List::stream)
+        List<Long> restarts = Objects.requireNonNullElse(result.past().restarts(), List.<Long>of()).stream()
                 .filter(at -> at >= since)
                 .toList();
         if (!restarts.isEmpty()) {

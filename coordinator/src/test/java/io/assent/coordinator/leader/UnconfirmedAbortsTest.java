@@ -100,6 +100,20 @@ class UnconfirmedAbortsTest {
     }
 
     @Test
+    void aNewLeaderKeepsTheOldestReportsOfAnEndpoint() {
+        TransactionId oldest = abort(Protocol.TWO_PHASE, member("a"));
+        fixture.runFor(Duration.ofSeconds(30));
+        for (int i = 0; i < UnconfirmedAborts.MAX_PER_ENDPOINT; i++) {
+            abort(Protocol.TWO_PHASE, member("a"));
+        }
+        fixture.runFor(Duration.ofSeconds(3));
+
+        fixture.electNewLeader(2);
+
+        assertThat(reportedLater()).hasSize(UnconfirmedAborts.MAX_PER_ENDPOINT).contains(oldest);
+    }
+
+    @Test
     void manyAbortsAtOneEndpointDoNotHideThoseAtAnother() {
         for (int i = 0; i < UnconfirmedAborts.MAX_PER_ENDPOINT; i++) {
             abort(Protocol.TWO_PHASE, member("a"));

@@ -50,6 +50,10 @@ final class KeyedSaga implements SagaLifecycle {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyedSaga.class);
 
+    private static final String NOT_FINAL =
+            "Its exception is not final, because the saga had already ended or the database has failed."
+                    + " A participant that rejects a step must not cancel the saga itself.";
+
     private final LraClient client;
     private final KeyedCall call;
     private final SagaKeys keys;
@@ -189,8 +193,8 @@ final class KeyedSaga implements SagaLifecycle {
             return !hasThrownFinal || call.isRepeatedByService()
                     ? failure
                     : new SagaInProgressException(
-                            "The saga \"" + call.definition().name() + "\" (" + saga + ") has failed with an exception"
-                                    + " that could not be stored as its final result. Retry with the same key.",
+                            "The saga \"" + call.definition().name() + "\" (" + saga
+                                    + ") has failed. Retry with the same key. " + NOT_FINAL,
                             failure);
         }
         try {
@@ -205,8 +209,10 @@ final class KeyedSaga implements SagaLifecycle {
                 ? failure
                 : new SagaInProgressException(
                         "An attempt of the saga \"" + call.definition().name() + "\" (" + saga + ") has failed, and the"
-                                + " service will repeat it by itself. Report the call as accepted. If the cause is a"
-                                + " permanent rejection, list that exception in finalFor.",
+                                + " service will repeat it by itself. Report the call as accepted. "
+                                + (hasThrownFinal
+                                        ? NOT_FINAL
+                                        : "If the cause is a permanent rejection, list that exception in finalFor."),
                         failure);
     }
 
