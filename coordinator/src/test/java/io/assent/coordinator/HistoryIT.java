@@ -78,6 +78,26 @@ class HistoryIT {
         }
     }
 
+    @Test
+    void anAbortKeepsItsCauseAfterARestart() {
+        String path;
+        try (ConfigurableApplicationContext coordinator = start()) {
+            Api api = api(coordinator);
+            commit(api);
+            path = "/v1/transactions/"
+                    + api.post("/v1/transactions", "").expect(201).text("/id");
+            api.post(path + "/abort", "{'message':'[bank-a: 409] Overdrawn'}").expect(200);
+        }
+        try (ConfigurableApplicationContext coordinator = start()) {
+            Api api = api(coordinator);
+            commit(api);
+
+            assertThat(api.get(path).expect(200).text("/reason/cause")).isEqualTo("bank-a: 409");
+            assertThat(api.get("/v1/transactions").expect(200).body().path("gaps"))
+                    .isEmpty();
+        }
+    }
+
     /** Copies the history to a new cluster, for which the transaction counts as expired. */
     @Test
     void consoleShowsEventsFromTheHistoryForAnExpiredTransaction() throws IOException {

@@ -160,7 +160,7 @@ class ReadTest {
         assertThat(reply.text("/state")).isEqualTo("ABORTED");
         assertThat(reply.text("/outcome")).isEqualTo("ABORTED");
         assertThat(reply.text("/reason/code")).isEqualTo("PRESUMED");
-        assertThat(reply.text("/reason/message")).contains("The cause of the abort is unknown while");
+        assertThat(reply.text("/reason/message")).contains("the cause of the abort is no longer known");
     }
 
     @Test
