@@ -17,6 +17,9 @@ import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,10 +65,26 @@ class PreparedBranchesIT extends PreparedBranchesContract {
         assertThat(fixture.stateOf(id, PAYER)).isEqualTo("C 1 0");
     }
 
+    /** Commits with the votes of members whose resolvers are not running, so that none acknowledges. */
+    private String commitWhileDown(String id, String... members) throws IOException {
+        List<Map<String, String>> branches = Stream.of(members)
+                .map(member -> Map.of("participant", member, "endpoint", endpointOf(member), "vote", "YES"))
+                .toList();
+        assertThat(fixture.post("/" + id + "/commit", Map.of("branches", branches, "await", "DECISION"))
+                        .path("outcome")
+                        .asString(""))
+                .isEqualTo("COMMITTED");
+        return id;
+    }
+
+    private String endpointOf(String member) {
+        return fixture.resolvers.get(member).url() + "/assent/v1/branches";
+    }
+
     @Test
     void retiresAServiceExceptForACommitThatItsDatabaseLacks() throws IOException, SQLException {
-        String committed = fixture.commit(fixture.prepare(Protocol.TWO_PHASE, PAYER), PAYER, "stock");
-        String lost = fixture.commit(fixture.prepare(Protocol.TWO_PHASE), PAYER, "stock");
+        String committed = commitWhileDown(fixture.prepare(Protocol.TWO_PHASE, PAYER), PAYER);
+        String lost = commitWhileDown(fixture.prepare(Protocol.TWO_PHASE), PAYER);
         await().atMost(Timeouts.CONDITION)
                 .untilAsserted(() -> assertThat(fixture.assent(OK, "transactions list --attention --limit=500"))
                         .contains(committed, lost));
@@ -83,7 +102,7 @@ class PreparedBranchesIT extends PreparedBranchesContract {
     @Test
     @Tag("L17")
     void leavesAResolvedBranchToTheOperatorsOwnDecision() throws IOException, SQLException {
-        String id = fixture.commit(fixture.prepare(Protocol.TWO_PHASE, PAYER, PAYEE), PAYER, PAYEE);
+        String id = commitWhileDown(fixture.prepare(Protocol.TWO_PHASE, PAYER, PAYEE), PAYER, PAYEE);
         fixture.assent(OK, "transactions resolve --branch=payee --outcome=COMMITTED --reason=booked " + id);
 
         assertThat(branches(PREPARED, "--complete")).containsPattern(id + " +payee +\\S+ +RESOLVED +PREPARED");
