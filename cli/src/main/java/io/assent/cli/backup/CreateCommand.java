@@ -6,7 +6,6 @@ import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Json;
-import io.assent.cli.output.Text;
 import io.assent.protocol.api.ClusterView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,10 +86,7 @@ public final class CreateCommand implements Callable<Integer> {
             Files.writeString(manifestFile, Json.indented(manifest) + "\n");
             staging.publish();
         } catch (IOException e) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "Cannot write " + directory + ": " + Text.cause(e)
-                            + ". Check the path, its permissions and the free space.");
+            throw StagingDirectory.unwritable(directory, e);
         }
         return manifest.print(options.printer(), "Wrote and verified " + directory + ".");
     }

@@ -2,6 +2,7 @@ package io.assent.cli.backup;
 
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
+import io.assent.cli.output.Text;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -32,6 +33,14 @@ public final class StagingDirectory implements AutoCloseable {
         parent = Files.createDirectories(Objects.requireNonNull(target.getParent()));
         staging = Files.createTempDirectory(parent, ".assent-partial-");
         staging.toFile().deleteOnExit();
+    }
+
+    /** Returns the error for a directory that could not be created, filled or published. */
+    public static CommandException unwritable(Path directory, IOException cause) {
+        return new CommandException(
+                ExitCode.FAILED,
+                "Cannot write " + directory + ": " + Text.cause(cause)
+                        + ". Check the path, its permissions and the free space.");
     }
 
     /** Returns the path for a file. Unless it is published, the file is deleted, even if a signal ends the process. */

@@ -8,11 +8,9 @@ import io.assent.cli.jdbc.Session;
 import io.assent.cli.jdbc.SessionGroup;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.options.TimeoutOption;
-import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Json;
 import io.assent.cli.output.Table;
-import io.assent.cli.output.Text;
 import io.assent.cli.pause.CommitPause;
 import io.assent.protocol.api.PauseRequest;
 import java.io.IOException;
@@ -67,10 +65,7 @@ public final class DumpCommand implements Callable<Integer> {
             Files.writeString(staging.file("dumps.json"), Json.indented(manifest) + "\n");
             staging.publish();
         } catch (IOException e) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "Cannot write " + directory + ": " + Text.cause(e)
-                            + ". Check the path, its permissions and the free space.");
+            throw StagingDirectory.unwritable(directory, e);
         }
         Table table = new Table("FILE", "DATABASE", "SERVER");
         manifest.dumps().forEach(each -> table.row(directory.resolve(each.file()), each.database(), each.address()));
