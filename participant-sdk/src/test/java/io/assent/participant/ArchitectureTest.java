@@ -5,10 +5,12 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -53,6 +55,10 @@ class ArchitectureTest {
     private static final String PROPAGATION = "io.assent.participant.internal.propagation..";
     private static final String THREADS = "io.assent.participant.internal.concurrent";
     private static final String HTTP = "io.assent.participant.internal.http";
+
+    private static final DescribedPredicate<JavaClass> RULES_FOR_A_CALL = resideInAnyPackage(
+                    ROOT + ".internal.call", ROOT + ".internal.propagation", ROOT + ".internal.transaction", STATE)
+            .or(nameMatching(".*\\.saga\\.(ReceivedSaga|SagaCall|CallResponse|SagaWork|TrackedCall)(\\$.*)?"));
 
     @ArchTest
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
@@ -116,7 +122,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule PROPAGATION_DOES_NOT_DEPEND_ON_OTHER_HTTP_JOBS = noClasses()
             .that(are(HouseRules.MAIN_CODE))
-            .and(resideInAnyPackage(PROPAGATION, ROOT + ".internal.transaction", INITIATOR))
+            .and(resideInAnyPackage(PROPAGATION, ROOT + ".internal.transaction..", INITIATOR))
             .should()
             .dependOnClassesThat(resideInAnyPackage(HTTP + ".coordinator", HTTP + ".endpoint", XA))
             .because("propagation reaches the coordinators only through CoordinatorClient");
@@ -272,4 +278,28 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .haveFullyQualifiedName("org.springframework.core.io.buffer.DataBuffers")
             .because("Spring Boot 4.1 lacks that class, to which a reference to a method of DataBufferUtils binds");
+
+    @ArchTest
+    static final ArchRule RULES_FOR_A_CALL_DO_NOT_DEPEND_ON_A_TRANSPORT = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(RULES_FOR_A_CALL)
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(
+                    ROOT + "..http..", "org.springframework.http..",
+                    "..grpc..",
+                    "..redirect..",
+                    "jakarta.servlet..",
+                    "org.springframework.web..",
+                    "feign.."))
+            .because("a transport is added without changing a rule");
+
+    @ArchTest
+    static final ArchRule ONLY_ITS_ADAPTER_DEPENDS_ON_GRPC = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(not(resideInAPackage("..grpc..")))
+            .and()
+            .haveNameNotMatching(".*\\.Grpc\\w+(\\$.*)?")
+            .should()
+            .dependOnClassesThat(resideInAPackage("..grpc.."))
+            .because("a service without gRPC must not need it");
 }

@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.internal.transaction.CoroutinePropagation;
-import io.assent.participant.internal.transaction.FinalCoroutineGuard;
+import io.assent.participant.internal.transaction.http.FinalCoroutineGuard;
 import kotlinx.coroutines.ThreadContextElement;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;

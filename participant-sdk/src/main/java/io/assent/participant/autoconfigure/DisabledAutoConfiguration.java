@@ -5,7 +5,7 @@ import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
 import io.assent.participant.internal.initiator.DistributedTransactions;
-import io.assent.participant.internal.transaction.DisabledFilter;
+import io.assent.participant.internal.transaction.http.DisabledFilter;
 import io.assent.participant.internal.xa.spring.BranchInterceptor;
 import java.time.Duration;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.propagation.StreamingHttpServices;
+import io.assent.participant.internal.propagation.http.StreamingHttpServices;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;

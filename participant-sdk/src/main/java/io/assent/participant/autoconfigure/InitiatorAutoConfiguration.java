@@ -7,7 +7,8 @@ import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.initiator.DistributedTransactions;
 import io.assent.participant.internal.state.LocalBranches;
-import io.assent.participant.internal.transaction.TransactionFilter;
+import io.assent.participant.internal.transaction.TransactionReceiver;
+import io.assent.participant.internal.transaction.http.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -109,6 +110,20 @@ public final class InitiatorAutoConfiguration {
         return new StartupSummary(beans, properties.coordinators());
     }
 
+    @Bean
+    TransactionReceiver assentTransactionReceiver(
+            CoordinatorClient coordinators,
+            ObjectProvider<LocalBranches> local,
+            InitiatorProperties properties,
+            ObjectProvider<ParticipantProperties> participant) {
+        ParticipantProperties settings = participant.getIfAvailable();
+        return new TransactionReceiver(
+                coordinators,
+                properties.initiator().timeout(),
+                SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)),
+                settings == null ? null : settings.fallbackUrl());
+    }
+
     /**
      * Binds the transaction in the headers of an incoming request to its thread. The filter is registered under its
      * bean name, so that it cannot collide with a {@code transactionFilter} of the application.
@@ -118,17 +133,9 @@ public final class InitiatorAutoConfiguration {
     static final class Propagation {
 
         @Bean
-        FilterRegistrationBean<TransactionFilter> assentTransactionFilter(
-                CoordinatorClient coordinators,
-                ObjectProvider<LocalBranches> local,
-                InitiatorProperties properties,
-                ObjectProvider<ParticipantProperties> participant) {
-            TransactionFilter filter = new TransactionFilter(
-                    coordinators,
-                    properties.initiator().timeout(),
-                    SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
-            participant.ifAvailable(settings -> filter.setFallbackUrl(settings.fallbackUrl()));
-            FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
+        FilterRegistrationBean<TransactionFilter> assentTransactionFilter(TransactionReceiver receiver) {
+            FilterRegistrationBean<TransactionFilter> registration =
+                    new FilterRegistrationBean<>(new TransactionFilter(receiver));
             registration.setOrder(FilterOrder.TRANSACTION);
             return registration;
         }

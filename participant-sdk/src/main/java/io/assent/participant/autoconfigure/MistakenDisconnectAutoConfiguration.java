@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.internal.http.HandlerFailureObserver;
 import io.assent.participant.internal.http.MistakenDisconnectResolver;
-import io.assent.participant.internal.http.RejectedWork;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -23,7 +23,7 @@ public final class MistakenDisconnectAutoConfiguration {
     }
 
     @Bean(autowireCandidate = false)
-    RejectedWork.Observer assentRejectedWorkObserver() {
-        return new RejectedWork.Observer();
+    HandlerFailureObserver assentRejectedWorkObserver() {
+        return new HandlerFailureObserver();
     }
 }

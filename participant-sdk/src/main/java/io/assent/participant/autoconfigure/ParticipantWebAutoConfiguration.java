@@ -4,7 +4,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
-import io.assent.participant.internal.transaction.BranchRejectionAdvice;
+import io.assent.participant.internal.transaction.http.BranchRejectionAdvice;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
 import io.assent.participant.internal.xa.spring.XaParticipant;

@@ -3,17 +3,18 @@ package io.assent.participant.autoconfigure;
 import feign.Capability;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.propagation.BoundaryFilter;
-import io.assent.participant.internal.propagation.FeignPropagation;
-import io.assent.participant.internal.propagation.PropagationInterceptor;
 import io.assent.participant.internal.propagation.Propagator;
-import io.assent.participant.internal.propagation.ReadFailureObserver;
-import io.assent.participant.internal.propagation.RejectedWorkFilter;
-import io.assent.participant.internal.propagation.RestClientBeans;
-import io.assent.participant.internal.propagation.StreamingRequests;
 import io.assent.participant.internal.propagation.StubbedServices;
-import io.assent.participant.internal.propagation.WebClientBeans;
-import io.assent.participant.internal.propagation.WebClientPropagation;
+import io.assent.participant.internal.propagation.http.BoundaryFilter;
+import io.assent.participant.internal.propagation.http.FeignPropagation;
+import io.assent.participant.internal.propagation.http.HttpPropagator;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
+import io.assent.participant.internal.propagation.http.ReadFailureObserver;
+import io.assent.participant.internal.propagation.http.RejectedWorkFilter;
+import io.assent.participant.internal.propagation.http.RestClientBeans;
+import io.assent.participant.internal.propagation.http.StreamingRequests;
+import io.assent.participant.internal.propagation.http.WebClientBeans;
+import io.assent.participant.internal.propagation.http.WebClientPropagation;
 import io.assent.participant.internal.propagation.redirect.ClientBuilders;
 import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
 import io.assent.participant.internal.propagation.thread.FallbackPropagation;
@@ -82,8 +83,12 @@ final class PropagationConfiguration {
                 () -> acceptsEarlyVotes(coordinators),
                 properties.toPredicate(),
                 stubs.getIfAvailable() == null ? properties.toExactPredicate() : _ -> false,
-                properties.allowUncheckedRedirects(),
                 ownership);
+    }
+
+    @Bean
+    HttpPropagator assentHttpPropagator(Propagator propagator, PropagationProperties properties) {
+        return new HttpPropagator(propagator, properties.allowUncheckedRedirects());
     }
 
     /**
@@ -96,7 +101,7 @@ final class PropagationConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    PropagationInterceptor assentPropagationInterceptor(Propagator propagator) {
+    PropagationInterceptor assentPropagationInterceptor(HttpPropagator propagator) {
         return new PropagationInterceptor(propagator);
     }
 
@@ -226,7 +231,7 @@ final class PropagationConfiguration {
         /** Never lazy, because creating the filter installs the Reactor hook that captures a subscriber's context. */
         @Bean
         @Lazy(false)
-        WebClientPropagation assentWebClientFilter(Propagator propagator) {
+        WebClientPropagation assentWebClientFilter(HttpPropagator propagator) {
             return new WebClientPropagation(propagator);
         }
 
@@ -247,7 +252,7 @@ final class PropagationConfiguration {
     static final class FeignClients {
 
         @Bean
-        FeignPropagation assentFeignCapability(Propagator propagator) {
+        FeignPropagation assentFeignCapability(HttpPropagator propagator) {
             return new FeignPropagation(propagator);
         }
     }

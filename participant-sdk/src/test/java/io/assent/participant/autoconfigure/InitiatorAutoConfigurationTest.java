@@ -13,7 +13,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.propagation.PropagationInterceptor;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.participant.internal.propagation.PropagationInterceptor;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import io.assent.participant.parity.SnapshotRetryTest.Orders;
 import io.assent.participant.parity.SnapshotRetryTest.Retries;
 import io.assent.protocol.SystemTest;

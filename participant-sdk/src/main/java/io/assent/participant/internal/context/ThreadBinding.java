@@ -23,6 +23,9 @@ public final class ThreadBinding {
     /** Any value, if the thread serves a request whose caller has not sent its saga. */
     public static final ThreadBinding LOST_SAGA = new ThreadBinding();
 
+    /** The {@code CurrentCall} of a transport for which Spring binds no request. */
+    static final ThreadBinding CALL = new ThreadBinding();
+
     /** Stands for a value that the application has unbound on purpose. */
     public static final Object SUSPENDED = new Object();
 

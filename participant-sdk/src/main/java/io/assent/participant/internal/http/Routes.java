@@ -4,7 +4,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.Objects;
 
 /** Names the route that handles an incoming request. */
-public final class Routes {
+final class Routes {
 
     /** Spelled out, because Spring MVC is optional. */
     private static final String PATTERN = "org.springframework.web.servlet.HandlerMapping.bestMatchingPattern";
@@ -12,7 +12,7 @@ public final class Routes {
     private Routes() {}
 
     /** Returns the method and the pattern of the handler, or that of the servlet if Spring MVC has chosen no handler. */
-    public static String of(HttpServletRequest request) {
+    static String of(HttpServletRequest request) {
         return request.getMethod() + " "
                 + Objects.requireNonNullElseGet(
                         request.getAttribute(PATTERN),

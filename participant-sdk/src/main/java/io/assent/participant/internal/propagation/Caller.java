@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param lostTransaction a transaction that the code works for, but that has not reached it
  * @param lostSaga whether the code serves a request whose caller has not sent its saga
  */
-record Caller(
+public record Caller(
         @Nullable TransactionContext transaction,
         @Nullable CarriedTransaction carried,
         @Nullable SagaContext saga,
         @Nullable LostTransaction lostTransaction,
         boolean lostSaga) {
 
-    static Caller current() {
+    public static Caller current() {
         CarriedTransaction carried = CarriedTransaction.current();
         return new Caller(
                 carried == null ? TransactionContext.current() : carried.context(),
@@ -31,18 +31,17 @@ record Caller(
                 ThreadBinding.LOST_SAGA.get() != null && !ThreadBinding.SAGA.isSuspended());
     }
 
-    boolean hasContext() {
+    public boolean hasContext() {
         return transaction != null || saga != null;
     }
 
     /** Returns whether a transaction or saga has been lost on the way to the code. */
-    boolean hasLostContext() {
+    public boolean hasLostContext() {
         return lostTransaction != null || lostSaga;
     }
 
     /** Returns the {@code @Async} method that has left the code's transaction behind, or null. */
-    @Nullable
-    String asyncMethod() {
+    public @Nullable String asyncMethod() {
         return lostTransaction == null ? null : lostTransaction.asyncMethod();
     }
 }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.internal.call.CallRequest;
 import io.assent.participant.internal.context.WarnOnce;
 import java.net.URI;
 import org.slf4j.Logger;
@@ -10,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * mark, but any other route runs it. A GET request counts too, because it may write, and otherwise misses the
  * transaction's changes. This class is thread-safe.
  */
-final class OutsideCallWarnings {
+public final class OutsideCallWarnings {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideCallWarnings.class);
 
@@ -21,9 +22,9 @@ final class OutsideCallWarnings {
      *
      * @param remedy the change that makes them take part, as an imperative in lower case
      */
-    record Source(String name, String remedy) {
+    public record Source(String name, String remedy) {
 
-        static Source ofBean(String type, String name, String remedy) {
+        public static Source ofBean(String type, String name, String remedy) {
             return new Source("the " + type + " bean \"" + name + "\"", remedy);
         }
 
@@ -36,8 +37,8 @@ final class OutsideCallWarnings {
         }
     }
 
-    void report(Source source, URI uri) {
-        String host = CallPath.originOf(uri);
+    public void report(Source source, URI uri) {
+        String host = CallRequest.originOf(uri);
         warn.about(
                 source.name() + " " + host,
                 "A call from {} to {} stays outside its caller's transaction or saga, so its work remains if the"

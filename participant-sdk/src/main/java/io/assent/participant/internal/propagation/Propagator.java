@@ -1,10 +1,9 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.call.CallHeaders;
+import io.assent.participant.internal.call.CallRequest;
 import io.assent.participant.internal.context.WriteWatch;
-import io.assent.participant.internal.http.SafeMethods;
-import io.assent.participant.internal.propagation.redirect.ConstructedClients;
-import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
 import io.assent.participant.internal.saga.SagaWork;
@@ -22,13 +21,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpHeaders;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.util.StringUtils;
 
 /**
  * Decides whether an outgoing request takes part in the transaction or saga of its {@link Caller}, the code that sends
- * it. The adapters for all HTTP clients call {@link #start}, which chooses the kind of {@link OutgoingCall}:
+ * it. The adapters for all clients call {@link #start}, which chooses the kind of {@link OutgoingCall}:
  *
  * <ul>
  *   <li>In a transaction, a {@link TransactionCall}. This holds even if the caller also has a saga, because no step can
@@ -56,7 +54,6 @@ public final class Propagator {
     private final SagaHeaderOwnership sagaHeaderOwnership;
     private final OutsideCallWarnings warnings = new OutsideCallWarnings();
     private final WritingPaths paths = new WritingPaths(Duration.ofMinutes(10));
-    private final ConstructedClients constructedClients;
 
     /**
      * Creates the propagator.
@@ -66,26 +63,22 @@ public final class Propagator {
      *     requests one
      * @param listed whether the host of a URL takes part in transactions and sagas, or null if there is no list
      * @param listedExactly whether the list names the service at a URL by its own address
-     * @param allowsUncheckedRedirects whether a client may take part although the SDK cannot check its redirects
      */
     public Propagator(
             List<URI> coordinators,
             BooleanSupplier acceptsVotes,
             @Nullable Predicate<URI> listed,
             Predicate<URI> listedExactly,
-            boolean allowsUncheckedRedirects,
             SagaHeaderOwnership sagaHeaderOwnership) {
         this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
         this.acceptsVotes = acceptsVotes;
         this.listed = listed;
         this.listedExactly = listedExactly;
         this.sagaHeaderOwnership = sagaHeaderOwnership;
-        this.constructedClients =
-                new ConstructedClients(new RedirectPolicy(this::mayReceiveContext, allowsUncheckedRedirects));
     }
 
     /** Returns whether a request to the URL carries its caller's transaction or saga. */
-    boolean carriesContext(Caller caller, URI uri) {
+    public boolean carriesContext(Caller caller, URI uri) {
         return caller.hasContext() && takesPart(uri);
     }
 
@@ -94,23 +87,23 @@ public final class Propagator {
      * of the code that has called the current {@code @Async} method. It can also be a transaction or saga that a
      * calling service has not propagated to this one.
      */
-    private void warnIfIndependent(Caller caller, String method, URI uri) {
+    private void warnIfIndependent(Caller caller, CallRequest request) {
         String asyncMethod = caller.asyncMethod();
         if (caller.transaction() == null && asyncMethod != null) {
-            warnings.report(OutsideCallWarnings.Source.ofAsyncMethod(asyncMethod), uri);
+            warnings.report(OutsideCallWarnings.Source.ofAsyncMethod(asyncMethod), request.uri());
         }
-        if (!caller.hasContext() && !SafeMethods.contains(method)) {
+        if (!caller.hasContext() && request.mayWrite()) {
             WriteWatch.report("calls another service");
         }
     }
 
     /** Returns the headers that mark a request as sent without its caller's transaction and saga. */
-    static Map<String, String> marksOf(Caller caller, String method) {
+    public static Map<String, String> marksOf(Caller caller, boolean mayWrite) {
         Map<String, String> marks = new HashMap<>();
         if (caller.transaction() != null || caller.lostTransaction() != null) {
             marks.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
         }
-        if ((caller.saga() != null || caller.lostSaga()) && !SafeMethods.contains(method)) {
+        if ((caller.saga() != null || caller.lostSaga()) && mayWrite) {
             marks.put(SagaCall.HEADER, SagaCall.UNPROPAGATED);
         }
         return marks;
@@ -119,15 +112,16 @@ public final class Propagator {
     /**
      * Starts a call, which the adapter must close.
      *
-     * @param template the URI template, or null
+     * @param headers the headers that the application has set
      * @throws IllegalTransactionStateException if it is unknown whether the host takes part
      */
-    OutgoingCall start(Caller caller, String method, URI uri, HttpHeaders headers, @Nullable String template) {
+    public OutgoingCall start(Caller caller, CallRequest request, CallHeaders headers) {
+        URI uri = request.uri();
         if (takesPart(uri)) {
-            warnIfIndependent(caller, method, uri);
+            warnIfIndependent(caller, request);
         }
         if (!carriesContext(caller, uri)) {
-            return new OutgoingCall(method, uri, marksOf(caller, method)).reportingTo(caller.lostTransaction());
+            return new OutgoingCall(request, marksOf(caller, request.mayWrite())).reportingTo(caller.lostTransaction());
         }
         Map<String, String> fixedHeaders = new HashMap<>();
         SagaContext saga = sagaToSend(caller, headers);
@@ -142,13 +136,13 @@ public final class Propagator {
             if (caller.lostTransaction() != null) {
                 fixedHeaders.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
             }
-            return callWithoutTransaction(saga, method, uri, fixedHeaders).reportingTo(caller.lostTransaction());
+            return callWithoutTransaction(saga, request, fixedHeaders).reportingTo(caller.lostTransaction());
         }
-        TransactionContext.Scope inFlight = registerCall(transaction, caller, method);
+        TransactionContext.Scope inFlight = registerCall(transaction, caller, request);
         if (inFlight == null) {
             // The transaction has ended, so the request is only marked.
             fixedHeaders.put(Headers.UNPROPAGATED, HeaderValues.TRUE);
-            return callWithoutTransaction(saga, method, uri, fixedHeaders);
+            return callWithoutTransaction(saga, request, fixedHeaders);
         }
         if (isUnknown(uri)) {
             inFlight.close();
@@ -159,7 +153,7 @@ public final class Propagator {
             fixedHeaders.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
         }
         TransactionCall.Origin origin = new TransactionCall.Origin(transaction, caller.carried(), inFlight);
-        return new TransactionCall(this, origin, method, uri, fixedHeaders, template);
+        return new TransactionCall(this, origin, request, fixedHeaders);
     }
 
     /** Returns whether the host of a URL may receive a transaction or saga. */
@@ -175,7 +169,7 @@ public final class Propagator {
     private static IllegalTransactionStateException reject(
             URI uri, @Nullable SagaContext saga, @Nullable TransactionContext transaction) {
         String problem =
-                "a call to " + CallPath.originOf(uri) + " was not sent, since assent.propagation.hosts is not set";
+                "a call to " + CallRequest.originOf(uri) + " was not sent, since assent.propagation.hosts is not set";
         String remedy = "List the hosts of your own services in that property. Calls to other hosts then stay outside.";
         if (saga != null) {
             SagaWork.of(saga).onRejectedCall(problem, remedy);
@@ -187,18 +181,14 @@ public final class Propagator {
     }
 
     private static OutgoingCall callWithoutTransaction(
-            @Nullable SagaContext saga, String method, URI uri, Map<String, String> fixedHeaders) {
-        return saga == null
-                ? new OutgoingCall(method, uri, fixedHeaders)
-                : new SagaRequest(saga, method, uri, fixedHeaders);
+            @Nullable SagaContext saga, CallRequest request, Map<String, String> fixedHeaders) {
+        return saga == null ? new OutgoingCall(request, fixedHeaders) : new SagaRequest(saga, request, fixedHeaders);
     }
 
     /** Returns the caller's saga, or null if it has none or the application controls the saga header itself. */
-    private @Nullable SagaContext sagaToSend(Caller caller, HttpHeaders headers) {
+    private @Nullable SagaContext sagaToSend(Caller caller, CallHeaders headers) {
         SagaContext saga = caller.saga();
-        return saga != null && sagaHeaderOwnership.setsHeader(headers.getFirst(SagaContext.HEADER) != null)
-                ? saga
-                : null;
+        return saga != null && sagaHeaderOwnership.setsHeader(headers.has(SagaContext.HEADER)) ? saga : null;
     }
 
     /**
@@ -209,13 +199,13 @@ public final class Propagator {
      * Caller#carried carried} to this thread, because the breaker may stop waiting for it.
      */
     private static TransactionContext.@Nullable Scope registerCall(
-            TransactionContext transaction, Caller caller, String method) {
-        boolean mustEndFirst = !SafeMethods.contains(method) && caller.carried() == null;
+            TransactionContext transaction, Caller caller, CallRequest request) {
+        boolean mustEndFirst = request.mayWrite() && caller.carried() == null;
         return ContextState.of(transaction).tryBeginCall(mustEndFirst);
     }
 
     /** Returns whether the host of a URL may take part in transactions and sagas. */
-    boolean takesPart(URI uri) {
+    public boolean takesPart(URI uri) {
         return listed == null || listed.test(uri);
     }
 
@@ -240,12 +230,8 @@ public final class Propagator {
         return acceptsVotes.getAsBoolean();
     }
 
-    OutsideCallWarnings warnings() {
+    public OutsideCallWarnings warnings() {
         return warnings;
-    }
-
-    ConstructedClients constructedClients() {
-        return constructedClients;
     }
 
     WritingPaths paths() {

@@ -1,7 +1,10 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.http.CredentialDigests;
+import io.assent.participant.internal.call.CallHeaders;
+import io.assent.participant.internal.call.CallRequest;
+import io.assent.participant.internal.call.CallResult;
+import io.assent.participant.internal.call.CredentialDigests;
 import io.assent.participant.internal.propagation.OutgoingCall.ErrorHandling;
 import io.assent.participant.internal.propagation.OutgoingCall.ResponseHandling;
 import io.assent.participant.internal.state.ContextState;
@@ -11,11 +14,10 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpStatus;
 
 /**
  * Decides whether and where a {@link TransactionCall} is sent again after an instance of the called service has turned
@@ -84,27 +86,27 @@ final class Resend {
     }
 
     /**
-     * Decides whether the body of a response must be read, which is the case if the response may have turned the call
-     * away. With status 409, only the body tells whether another instance holds the branch or the branch is lost.
-     * {@link TransactionCall#onProblem} handles a lost branch.
+     * Decides whether the problem of a response must be read, which is the case if the response may have turned the call
+     * away, or may report a lost branch. {@link TransactionCall#onProblem} handles the latter.
      */
-    ResponseHandling onResponse(int status, HttpHeaders headers) {
-        resendHeader = Objects.requireNonNullElse(headers.getFirst(Headers.RESEND), "");
-        boolean shuttingDown = status == HttpStatus.SERVICE_UNAVAILABLE.value()
-                && !resendHeader.isEmpty()
-                && headers.getOrEmpty(Headers.BRANCH).isEmpty();
-        return (status == HttpStatus.CONFLICT.value() || shuttingDown) && ReceivedProblem.isProblem(headers)
+    ResponseHandling onResponse(CallResult.Response response) {
+        resendHeader = Objects.requireNonNullElse(response.headers().first(Headers.RESEND), "");
+        Predicate<ProblemType> mayReport = response.mayReport();
+        boolean shuttingDown = !resendHeader.isEmpty()
+                && !response.headers().has(Headers.BRANCH)
+                && mayReport.test(ProblemType.NOT_READY);
+        return shuttingDown || mayReport.test(ProblemType.BRANCH_ELSEWHERE) || mayReport.test(ProblemType.BRANCH_LOST)
                 ? ResponseHandling.READ_PROBLEM
                 : ResponseHandling.PASS_ON;
     }
 
     /**
-     * Examines the body of a response that has reported no work.
+     * Examines the problem of a response that has reported no work.
      *
-     * @param path the {@link CallPath} of the request, for the log
+     * @param path the route of the request, for the log
      * @param sent the headers with which the request was sent
      */
-    ErrorHandling onProblem(ReceivedProblem problem, String path, HttpHeaders sent) {
+    ErrorHandling onProblem(ReceivedProblem problem, String path, CallHeaders sent) {
         if (sentToHolder) {
             return ErrorHandling.PASS_ON;
         }
@@ -158,7 +160,7 @@ final class Resend {
     }
 
     /** Returns the URL that the problem names, or null if it names none or the call must not go there. */
-    private @Nullable URI allowedInstance(ReceivedProblem problem, String path, HttpHeaders sent) {
+    private @Nullable URI allowedInstance(ReceivedProblem problem, String path, CallHeaders sent) {
         URI named = problem.instanceUrl();
         if (named == null || mayReceive(named, problem, sent)) {
             return named;
@@ -169,7 +171,7 @@ final class Resend {
                     "The call {} is not sent to {}, which its response names. If that host belongs to"
                             + " the called service, list it in assent.propagation.hosts.",
                     path,
-                    CallPath.originOf(named));
+                    CallRequest.originOf(named));
         }
         return null;
     }
@@ -179,9 +181,9 @@ final class Resend {
      * redirect, which has received neither the transaction nor the call's credentials. That host must not obtain them by
      * naming itself.
      */
-    private boolean mayReceive(URI target, ReceivedProblem problem, HttpHeaders sent) {
-        String origin = CallPath.originOf(target);
-        return origin.equals(CallPath.originOf(original))
+    private boolean mayReceive(URI target, ReceivedProblem problem, CallHeaders sent) {
+        String origin = CallRequest.originOf(target);
+        return origin.equals(CallRequest.originOf(original))
                 || propagator.isListed(target)
                 || holdsKnownBranch(origin)
                 || (responderMayName(target, problem) && responderHasCredentials(sent));
@@ -200,8 +202,8 @@ final class Resend {
     }
 
     /** Returns whether the response proves that its sender has received all credentials. True if the call has none. */
-    private boolean responderHasCredentials(HttpHeaders sent) {
-        return CredentialDigests.of(context.idIfBegun().orElseThrow(), sent::getFirst).stream()
+    private boolean responderHasCredentials(CallHeaders sent) {
+        return CredentialDigests.of(context.idIfBegun().orElseThrow(), sent).stream()
                 .allMatch(resendHeader::contains);
     }
 }

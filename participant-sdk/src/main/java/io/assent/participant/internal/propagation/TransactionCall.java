@@ -2,12 +2,14 @@ package io.assent.participant.internal.propagation;
 
 import io.assent.participant.MalformedBranchFieldException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.call.CallHeaders;
+import io.assent.participant.internal.call.CallRejectedException;
+import io.assent.participant.internal.call.CallRequest;
+import io.assent.participant.internal.call.CallResult;
+import io.assent.participant.internal.call.CallStatus;
 import io.assent.participant.internal.context.FailedCall;
 import io.assent.participant.internal.context.FailureText;
 import io.assent.participant.internal.context.OptionalWork;
-import io.assent.participant.internal.http.ConnectFailures;
-import io.assent.participant.internal.http.SafeMethods;
-import io.assent.participant.internal.propagation.redirect.RedirectRejectedException;
 import io.assent.participant.internal.state.BranchField;
 import io.assent.participant.internal.state.BranchMember;
 import io.assent.participant.internal.state.CarriedTransaction;
@@ -16,7 +18,6 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.wire.AbortLabel;
-import io.assent.protocol.wire.HeaderValues;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -24,9 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpStatus;
-import org.springframework.http.HttpStatusCode;
 import org.springframework.util.Assert;
 
 /**
@@ -39,8 +37,8 @@ import org.springframework.util.Assert;
  * branch votes NO if it has executed more calls than were counted (rule L8), and the coordinator rejects a commit that
  * omits an enlisted branch (rule L9).
  *
- * <p>The methods run one after another, though with a {@code WebClient} on different threads. Only the cancellation of
- * a {@code WebClient} request is concurrent: it can call {@link #onFailure} and {@link #close} in any phase.
+ * <p>The methods run one after another, though with an asynchronous client on different threads. Only the cancellation
+ * of such a request is concurrent: it can call {@link #onFailure} and {@link #close} in any phase.
  * {@code onFailure} and {@link #onResponse} are therefore synchronized, so that a cancellation never finds a response
  * half counted.
  */
@@ -71,7 +69,7 @@ final class TransactionCall extends OutgoingCall {
     /**
      * The request as it was last sent.
      *
-     * @param path its {@link CallPath}
+     * @param path the key of its route
      * @param optional whether the transaction can continue if the call fails
      * @param expectsHeader whether a successful response must have {@code Assent-Branch}, because an earlier write on
      *     this path has named branches in it. {@link WritingPaths} remembers those paths
@@ -90,11 +88,10 @@ final class TransactionCall extends OutgoingCall {
     private final TransactionContext.Scope inFlight;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final String host;
-    private final @Nullable String template;
     private final TransactionHeaders requestHeaders;
     private final Resend resend;
     private volatile Phase phase = Phase.NOT_SENT;
-    private volatile SentRequest request = SentRequest.NONE;
+    private volatile SentRequest sent = SentRequest.NONE;
 
     /**
      * The transaction of a call.
@@ -105,43 +102,36 @@ final class TransactionCall extends OutgoingCall {
     record Origin(
             TransactionContext context, @Nullable CarriedTransaction carried, TransactionContext.Scope inFlight) {}
 
-    TransactionCall(
-            Propagator propagator,
-            Origin origin,
-            String method,
-            URI uri,
-            Map<String, String> fixedHeaders,
-            @Nullable String template) {
-        super(method, uri, fixedHeaders);
+    TransactionCall(Propagator propagator, Origin origin, CallRequest request, Map<String, String> fixedHeaders) {
+        super(request, fixedHeaders);
         this.propagator = propagator;
         this.context = origin.context();
         this.state = ContextState.of(context);
         this.carried = origin.carried();
         this.inFlight = origin.inFlight();
-        this.host = host();
-        this.template = template;
+        this.host = request.origin();
         this.requestHeaders = new TransactionHeaders(propagator, context, host);
-        this.resend = new Resend(propagator, context, uri);
+        this.resend = new Resend(propagator, context, request.uri());
     }
 
     @Override
-    URI uri() {
+    public URI uri() {
         return resend.uri();
     }
 
     @Override
-    Duration pause() {
+    public Duration pause() {
         return resend.pause();
     }
 
     /** Adds the transaction's headers, and begins the transaction if necessary. */
     @Override
-    void beforeSend(HttpHeaders headers) {
+    public void beforeSend(CallHeaders.Writable headers) {
         Assert.state(!phase.isCounted(), "A call that has done work must not be sent again");
         super.beforeSend(headers);
         requestHeaders.describeTransaction(headers);
-        String path = CallPath.of(method, uri(), template);
-        request = new SentRequest(path, isOptional(headers), propagator.paths().contains(path));
+        String path = request.routes().apply(uri());
+        sent = new SentRequest(path, isOptional(headers), propagator.paths().contains(path));
         requestHeaders.describeExpectations(headers, needsResponse() && transactionNeedsThisService());
         state.outgoing().requestSent();
         phase = Phase.AWAITING_RESPONSE;
@@ -151,9 +141,8 @@ final class TransactionCall extends OutgoingCall {
      * Returns whether the request has both {@code Assent-Optional} and {@code Assent-Undo}. The first alone is not
      * enough, because the service may then keep a failed call's work, such as a recorded decline.
      */
-    private static boolean isOptional(HttpHeaders headers) {
-        return HeaderValues.TRUE.equals(headers.getFirst(Headers.OPTIONAL))
-                && HeaderValues.TRUE.equals(headers.getFirst(Headers.UNDO));
+    private static boolean isOptional(CallHeaders headers) {
+        return headers.isTrue(Headers.OPTIONAL) && headers.isTrue(Headers.UNDO);
     }
 
     /** Returns whether this service is the initiator, or its own caller has marked the request to it as required. */
@@ -167,21 +156,23 @@ final class TransactionCall extends OutgoingCall {
      * optional, or the transaction has declared its calls repeatable.
      */
     private boolean needsResponse() {
-        return mayWrite()
+        return request.mayWrite()
                 && carried == null
-                && !request.optional()
+                && !sent.optional()
                 && !state.outgoing().areRepeatable();
     }
 
     @Override
-    synchronized ErrorHandling onFailure(Throwable failure) {
-        state.outgoing().failed(new FailedCall(label(NO_RESPONSE), null, failure));
-        RedirectRejectedException.causing(failure).map(Throwable::getMessage).ifPresent(state::abort);
-        if (ConnectFailures.isConnectFailure(failure)) {
+    public synchronized ErrorHandling onFailure(CallResult.Failure failure) {
+        state.outgoing().failed(new FailedCall(label(NO_RESPONSE), null, failure.cause()));
+        CallRejectedException.causing(failure.cause())
+                .map(Throwable::getMessage)
+                .ifPresent(state::abort);
+        if (failure instanceof CallResult.NeverSent) {
             return resend.onConnectFailure(); // The request has not reached the service, so no work is in doubt.
         }
         switch (phase) {
-            case AWAITING_RESPONSE -> onLostResponse(failure);
+            case AWAITING_RESPONSE -> onLostResponse(failure.cause());
             case COUNTED_WRITE -> onBodyFailure();
             case NOT_SENT, ABANDONED, RESPONDED, COUNTED_BRANCHES -> {}
         }
@@ -190,20 +181,20 @@ final class TransactionCall extends OutgoingCall {
 
     private void onLostResponse(Throwable failure) {
         phase = Phase.ABANDONED;
-        state.outgoing().lostResponse(request.path());
+        state.outgoing().lostResponse(sent.path());
         if (needsResponse()) {
             abort(
                     AbortReason.Code.INITIATOR,
                     NO_RESPONSE,
-                    "A " + method + " request to " + host + " ended without a response (" + FailureText.of(failure)
+                    "A " + request.method() + " request to " + host + " ended without a response ("
+                            + FailureText.of(failure)
                             + "). Retry the"
                             + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
         }
     }
 
     @Override
-    @Nullable
-    Runnable bodyFailureHandler() {
+    public @Nullable Runnable bodyFailureHandler() {
         return phase == Phase.COUNTED_WRITE ? this::onBodyFailure : null;
     }
 
@@ -212,54 +203,52 @@ final class TransactionCall extends OutgoingCall {
         abort(
                 AbortReason.Code.INITIATOR,
                 NO_RESPONSE,
-                "The response to " + request.path()
+                "The response to " + sent.path()
                         + " broke off in its body, after the call had done its work. Retry the whole transaction");
-    }
-
-    private boolean mayWrite() {
-        return !SafeMethods.contains(method);
     }
 
     /** Chooses the handler by the {@code Assent-Branch} header. Only a valid header can add branches to the commit. */
     @Override
-    synchronized ResponseHandling onResponse(int status, HttpHeaders headers) {
+    public synchronized ResponseHandling onResponse(CallResult.Response response) {
         if (phase == Phase.ABANDONED) {
             return ResponseHandling.PASS_ON;
         }
         Assert.state(phase == Phase.AWAITING_RESPONSE, "A response has arrived for a call that awaits none");
         phase = Phase.RESPONDED;
-        List<String> lines = headers.getOrEmpty(Headers.BRANCH);
+        List<String> lines = response.headers().all(Headers.BRANCH);
         if (lines.isEmpty()) {
-            return onMissingHeader(status, headers);
+            return onMissingHeader(response);
         }
         BranchField.Answer header;
         try {
             header = BranchField.readAnswer(lines);
         } catch (MalformedBranchFieldException e) {
-            return onMalformedHeader(e, status, headers);
+            return onMalformedHeader(e, response);
         }
-        return onValidHeader(header, status, headers);
+        return onValidHeader(header, response);
     }
 
     /** Counts the listed branches, unless they belong to another transaction or a circuit breaker has given up. */
-    private ResponseHandling onValidHeader(BranchField.Answer header, int status, HttpHeaders headers) {
+    private ResponseHandling onValidHeader(BranchField.Answer header, CallResult.Response response) {
+        CallStatus status = response.status();
         if (isRedirectOrError(status)) {
-            recordFailure(status, BranchField.readRejection(headers.getOrEmpty(Headers.BRANCH)));
+            recordFailure(status, BranchField.readRejection(response.headers().all(Headers.BRANCH)));
         }
         if (isOfAnotherTransaction(header)) {
             onReplayedResponse(header);
             return ResponseHandling.PASS_ON;
         }
-        String writtenHost = reportsWrite(header) && isSuccess(status) ? host : null;
+        String writtenHost = reportsWrite(header) && status.isSuccess() ? host : null;
         if (!offerToCircuitBreaker(writtenHost)) {
             return discardAsLost();
         }
         count(header, status);
-        return resend.onResponse(status, headers);
+        return resend.onResponse(response);
     }
 
     /** Aborts the transaction, because the branches that the call has used are unknown. */
-    private ResponseHandling onMalformedHeader(MalformedBranchFieldException error, int status, HttpHeaders headers) {
+    private ResponseHandling onMalformedHeader(MalformedBranchFieldException error, CallResult.Response response) {
+        CallStatus status = response.status();
         abort(
                 AbortReason.Code.INITIATOR,
                 "invalid header",
@@ -270,44 +259,44 @@ final class TransactionCall extends OutgoingCall {
         if (!offerToCircuitBreaker(null)) {
             return discardAsLost();
         }
-        return resend.onResponse(status, headers);
+        return resend.onResponse(response);
     }
 
     /**
-     * Handles a response without {@code Assent-Branch}. Status 502 or 504 means that a gateway has lost the real
-     * response. A success aborts the transaction if the header is expected on this path, because the request may have
+     * Handles a response without {@code Assent-Branch}. A success aborts the transaction if the header is expected on this path, because the request may have
      * lost its headers too, and the service may then have committed its work alone.
      */
-    private ResponseHandling onMissingHeader(int status, HttpHeaders headers) {
+    private ResponseHandling onMissingHeader(CallResult.Response response) {
+        CallStatus status = response.status();
         if (isRedirectOrError(status)) {
             recordFailure(status, null);
         }
         if (!offerToCircuitBreaker(null)) {
             return discardAsLost();
         }
-        if (status == HttpStatus.BAD_GATEWAY.value() || status == HttpStatus.GATEWAY_TIMEOUT.value()) {
-            state.outgoing().lostResponse(request.path());
-        } else if (isSuccess(status) && request.expectsHeader()) {
-            propagator.paths().remove(request.path());
+        if (status.kind() == CallStatus.Kind.LOST_BY_GATEWAY) {
+            state.outgoing().lostResponse(sent.path());
+        } else if (status.isSuccess() && sent.expectsHeader()) {
+            propagator.paths().remove(sent.path());
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
                     "no branch",
-                    "The response to " + request.path() + " lacks the header " + Headers.BRANCH
+                    "The response to " + sent.path() + " lacks the header " + Headers.BRANCH
                             + ", which earlier responses had. A proxy now removes headers, or a cache or another service"
                             + " responded. If the request lost its headers, the called service may have committed its work"
                             + " alone, so check that before you retry. Configure gateways to forward request and response"
                             + " headers that begin with Assent-");
-        } else if (isSuccess(status) && mayWrite() && propagator.isListedExactly(original)) {
+        } else if (status.isSuccess() && request.mayWrite() && propagator.isListedExactly(request.uri())) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
                     "no branch",
-                    "The response to " + request.path() + " lacks the header " + Headers.BRANCH
+                    "The response to " + sent.path() + " lacks the header " + Headers.BRANCH
                             + ", although assent.propagation.hosts names that service, so it may have committed its work"
                             + " alone. Make its route a branch, and let gateways forward the headers that"
                             + " begin with Assent-. For independent work, remove the host from the list, or use"
                             + " TransactionContext.suspend()");
         }
-        return resend.onResponse(status, headers);
+        return resend.onResponse(response);
     }
 
     /**
@@ -315,8 +304,8 @@ final class TransactionCall extends OutgoingCall {
      *
      * @param rejection the reason that the called service gives in the header, or null
      */
-    private void recordFailure(int status, @Nullable String rejection) {
-        state.outgoing().failed(new FailedCall(label(String.valueOf(status)), rejection, null));
+    private void recordFailure(CallStatus status, @Nullable String rejection) {
+        state.outgoing().failed(new FailedCall(label(status.text()), rejection, null));
     }
 
     /**
@@ -332,16 +321,12 @@ final class TransactionCall extends OutgoingCall {
 
     /** Treats a response that the application no longer awaits as lost: it is not counted, and causes no resend. */
     private ResponseHandling discardAsLost() {
-        state.outgoing().lostResponse(request.path());
+        state.outgoing().lostResponse(sent.path());
         return ResponseHandling.PASS_ON;
     }
 
-    private static boolean isRedirectOrError(int status) {
-        return status >= HttpStatus.MULTIPLE_CHOICES.value();
-    }
-
-    private static boolean isSuccess(int status) {
-        return status >= 200 && status < 300;
+    private static boolean isRedirectOrError(CallStatus status) {
+        return status.isError() || status.kind() == CallStatus.Kind.REDIRECT;
     }
 
     private static boolean reportsWork(BranchField.Answer header) {
@@ -349,18 +334,18 @@ final class TransactionCall extends OutgoingCall {
     }
 
     private boolean reportsWrite(BranchField.Answer header) {
-        return reportsWork(header) && mayWrite() && header.optional() != OptionalWork.Result.UNDONE;
+        return reportsWork(header) && request.mayWrite() && header.optional() != OptionalWork.Result.UNDONE;
     }
 
     /** Makes the work that a response reports part of the transaction. */
-    private void count(BranchField.Answer header, int status) {
+    private void count(BranchField.Answer header, CallStatus status) {
         abortIfVotedNo(header, status);
         state.answered(host, header.members());
         abortIfStatusContradictsUndo(header, status);
         rememberPath(header);
         // The service can confirm that the call has neither made nor read changes. That is trusted only for a safe
         // method such as GET, because after a redirect the response to a write can be that of a query.
-        if (header.unchanged() && !mayWrite()) {
+        if (header.unchanged() && !request.mayWrite()) {
             int reports = header.members().stream().mapToInt(BranchMember::seen).sum();
             state.outgoing().confirmUnchanged(reports);
         }
@@ -372,13 +357,13 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    private void abortIfVotedNo(BranchField.Answer header, int status) {
-        boolean failed = HttpStatusCode.valueOf(status).isError();
+    private void abortIfVotedNo(BranchField.Answer header, CallStatus status) {
+        boolean failed = status.isError();
         AbortReason refusal = header.refusal();
         if (refusal != null) {
             String service = Objects.requireNonNullElse(refusal.branch(), host);
-            AbortReason reason = failed && !request.optional() ? withRemedy(refusal) : refusal;
-            String failure = failed ? String.valueOf(status) : refusal.code().name();
+            AbortReason reason = failed && !sent.optional() ? withRemedy(refusal) : refusal;
+            String failure = failed ? status.text() : refusal.code().name();
             state.outgoing().abort(reason, new AbortLabel(service, failure));
         }
     }
@@ -388,22 +373,22 @@ final class TransactionCall extends OutgoingCall {
      * status whether the call's work exists. After an error status the work must have been undone, and after any other
      * status it must still exist.
      */
-    private void abortIfStatusContradictsUndo(BranchField.Answer header, int status) {
-        boolean failed = HttpStatusCode.valueOf(status).isError();
+    private void abortIfStatusContradictsUndo(BranchField.Answer header, CallStatus status) {
+        boolean failed = status.isError();
         boolean silentAboutUndo = header.optional() == null;
-        boolean ignoredUndo = request.optional() && reportsWork(header) && mayWrite() && silentAboutUndo;
+        boolean ignoredUndo = sent.optional() && reportsWork(header) && request.mayWrite() && silentAboutUndo;
         if (failed && ignoredUndo) {
             abort(
                     AbortReason.Code.INITIATOR,
-                    String.valueOf(status),
-                    "The optional call " + request.path()
+                    status.text(),
+                    "The optional call " + sent.path()
                             + " failed, and the service has not undone its work. Upgrade its SDK, and configure gateways to forward "
                             + Headers.OPTIONAL + " and " + Headers.UNDO);
         } else if (!failed && header.optional() == OptionalWork.Result.UNDONE) {
             abort(
                     AbortReason.Code.INITIATOR,
                     "status replaced",
-                    "The optional call " + request.path()
+                    "The optional call " + sent.path()
                             + " was undone, but a proxy or an error page has replaced its error status");
         }
     }
@@ -431,11 +416,11 @@ final class TransactionCall extends OutgoingCall {
      * the application would believe in a write that has not happened.
      */
     private void onReplayedResponse(BranchField.Answer header) {
-        if (mayWrite() && (reportsWork(header) || request.expectsHeader())) {
+        if (request.mayWrite() && (reportsWork(header) || sent.expectsHeader())) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
                     "replayed response",
-                    "The response to " + request.path()
+                    "The response to " + sent.path()
                             + " belongs to another transaction, so a cache or a gateway has replayed it."
                             + " Let every request with the header " + Headers.TRANSACTION
                             + " reach its service, or use a new idempotency key in each transaction");
@@ -448,9 +433,9 @@ final class TransactionCall extends OutgoingCall {
      */
     private void rememberPath(BranchField.Answer header) {
         if (!header.ended()) {
-            propagator.paths().remove(request.path());
-        } else if (mayWrite() && reportsWork(header)) {
-            propagator.paths().add(request.path());
+            propagator.paths().remove(sent.path());
+        } else if (request.mayWrite() && reportsWork(header)) {
+            propagator.paths().add(sent.path());
         }
     }
 
@@ -458,15 +443,14 @@ final class TransactionCall extends OutgoingCall {
      * Aborts if the service has lost its branch, because a retry in a new branch would commit without the earlier work.
      */
     @Override
-    ErrorHandling onProblem(byte[] body, HttpHeaders sent) {
-        ReceivedProblem problem = ReceivedProblem.read(body, uri());
+    public ErrorHandling onProblem(ReceivedProblem problem, CallHeaders headers) {
         if (problem.type() == ProblemType.BRANCH_LOST) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
                     "branch lost",
                     host + " has lost its branch, including the changes of earlier calls");
         }
-        return phase.isCounted() ? ErrorHandling.PASS_ON : resend.onProblem(problem, request.path(), sent);
+        return phase.isCounted() ? ErrorHandling.PASS_ON : resend.onProblem(problem, sent.path(), headers);
     }
 
     @Override

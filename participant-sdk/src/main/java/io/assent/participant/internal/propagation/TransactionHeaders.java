@@ -1,6 +1,7 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.call.CallHeaders;
 import io.assent.participant.internal.state.BranchField;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.protocol.AbortReason;
@@ -9,7 +10,6 @@ import io.assent.protocol.api.Headers;
 import io.assent.protocol.wire.HeaderValues;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import org.springframework.http.HttpHeaders;
 import org.springframework.transaction.TransactionTimedOutException;
 
 /** Writes the headers with which a {@link TransactionCall} carries its transaction to the called service. */
@@ -32,7 +32,7 @@ final class TransactionHeaders {
      *
      * @throws TransactionTimedOutException if the transaction has timed out. The request must then not be sent
      */
-    void describeTransaction(HttpHeaders headers) {
+    void describeTransaction(CallHeaders.Writable headers) {
         TransactionId transaction = context.idIfBegun().orElseGet(context::id);
         Duration left = context.timeLeft().truncatedTo(ChronoUnit.MILLIS);
         if (left.isZero()) {
@@ -72,13 +72,13 @@ final class TransactionHeaders {
      * @param required whether the transaction cannot commit without the response. The called service may then enlist
      *     its branch while it works, instead of afterwards
      */
-    void describeExpectations(HttpHeaders headers, boolean required) {
+    void describeExpectations(CallHeaders.Writable headers, boolean required) {
         // The presence of this header asks for Assent-Branch, with an end marker, in every response.
         headers.set(Headers.PATH, "unproven");
         setOrRemove(headers, Headers.REQUIRED, required ? HeaderValues.TRUE : "");
     }
 
-    private static void setOrRemove(HttpHeaders headers, String name, String value) {
+    private static void setOrRemove(CallHeaders.Writable headers, String name, String value) {
         if (value.isEmpty()) {
             headers.remove(name);
         } else {

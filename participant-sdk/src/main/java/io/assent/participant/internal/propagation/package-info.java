@@ -1,15 +1,14 @@
 /**
- * Internal: the caller's side of a call between services. This package adds the current transaction or saga to the
- * application's HTTP requests, and records what their responses report. The application must never commit work whose
- * result it has not seen, or miss work that it has seen succeed.
+ * Internal: the caller's side of a call between services, for every transport. This package adds the current transaction
+ * or saga to the application's requests, and records what their responses report. The application must never commit work
+ * whose result it has not seen, or miss work that it has seen succeed.
  *
- * <p>The called side is in the packages {@code transaction} and {@code saga.http}. {@link BoundaryFilter} handles the
- * requests that belong to neither. The package {@code thread} carries both contexts through circuit breakers.
+ * <p>The called side is in the packages {@code transaction} and {@code saga}. {@link UnsentContexts} handles the calls
+ * that belong to neither. The package {@code thread} carries both contexts through circuit breakers.
  *
  * <h2>A call</h2>
  *
- * <p>Each HTTP client has an adapter that contains no rules: {@link PropagationInterceptor} for {@code RestClient} and
- * {@code RestTemplate}, {@link WebClientPropagation} and {@link FeignPropagation}. A request takes these steps:
+ * <p>Each transport has a subpackage with adapters that contain no rules. A request takes these steps:
  *
  * <ol>
  *   <li>The adapter captures the {@code Caller}, which holds the transaction and the saga of the calling code.

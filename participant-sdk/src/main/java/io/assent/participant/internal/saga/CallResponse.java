@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.internal.call.CallStatus;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -10,9 +11,9 @@ import java.util.Set;
  * @param tokens the items of that header: effects, receipts and the saga's tag. Only a service with Assent's SDK or one
  *     of its clients sends any.
  */
-record CallResponse(int status, List<String> tokens, Set<CallEffect> effects) {
+record CallResponse(CallStatus status, List<String> tokens, Set<CallEffect> effects) {
 
-    static CallResponse of(int status, Collection<String> headerValues) {
+    static CallResponse of(CallStatus status, Collection<String> headerValues) {
         List<String> tokens = CallEffect.tokensOf(headerValues);
         return new CallResponse(status, tokens, CallEffect.parse(tokens));
     }
@@ -22,7 +23,7 @@ record CallResponse(int status, List<String> tokens, Set<CallEffect> effects) {
     }
 
     boolean isError() {
-        return status >= 400;
+        return status.isError();
     }
 
     /** Returns whether neither the status nor the header reports a failure. */
@@ -32,12 +33,12 @@ record CallResponse(int status, List<String> tokens, Set<CallEffect> effects) {
 
     /** Returns whether a gateway could have sent the status after it has lost the service's response. */
     boolean mayReplaceLostResponse() {
-        return status >= 500 || status == 408;
+        return status.isFailure();
     }
 
-    /** Returns whether the header lists all effects. After status 202, the work can continue beyond the response. */
+    /** Returns whether the header lists all effects. The work of an accepted request can continue. */
     boolean hasFullReport() {
-        return !tokens.isEmpty() && status != 202;
+        return !tokens.isEmpty() && status.kind() != CallStatus.Kind.ACCEPTED;
     }
 
     boolean hasReceiptOfAppliedStep() {

@@ -3,6 +3,7 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.Interrupts;
+import io.assent.participant.internal.context.CurrentCall;
 import io.assent.participant.internal.context.ThreadBinding;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.coordinator.TextRequests;
@@ -135,7 +136,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
      */
     static boolean hasCallerWithUnsentSaga() {
         return !ThreadBinding.SAGA.isSuspended()
-                && SagaCall.UNPROPAGATED.equals(CurrentRequest.header(SagaCall.HEADER));
+                && SagaCall.UNPROPAGATED.equals(CurrentCall.findHeader(SagaCall.HEADER));
     }
 
     private static void rejectUnpropagatedRequest(String name) {

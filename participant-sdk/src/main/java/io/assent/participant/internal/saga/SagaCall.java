@@ -1,7 +1,8 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.internal.http.ConnectFailures;
-import io.assent.participant.internal.http.SafeMethods;
+import io.assent.participant.internal.call.CallRequest;
+import io.assent.participant.internal.call.CallResult;
+import io.assent.participant.internal.call.CallStatus;
 import io.assent.participant.internal.saga.Doubt.Kind;
 import io.assent.participant.internal.saga.Doubt.Subject;
 import io.assent.participant.internal.saga.TrackedCall.Success;
@@ -11,7 +12,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One outgoing HTTP request in a saga. The interceptors of the HTTP clients create it, and report what happens to it.
+ * One outgoing request in a saga, of any transport.
  *
  * <p>A saga must not close with a step whose result the application has not seen. Before a request that can write is
  * sent, this class therefore adds a {@link Doubt} about it to the sender's {@link SagaWork}. A doubt that remains can
@@ -58,8 +59,10 @@ public final class SagaCall implements AutoCloseable {
      *
      * @param body the request's body, or null if it cannot be compared with others. The call is then never a retry.
      */
-    public SagaCall(SagaContext saga, String method, String url, byte @Nullable [] body) {
-        mayRunStep = !SafeMethods.contains(method);
+    public SagaCall(SagaContext saga, CallRequest request, byte @Nullable [] body) {
+        String method = request.method();
+        String url = request.uri().toString();
+        mayRunStep = request.mayWrite();
         if (mayRunStep) {
             SagaTask.requireNotAbandoned(saga);
         }
@@ -96,7 +99,7 @@ public final class SagaCall implements AutoCloseable {
      *
      * @param report the values of its header {@value #EFFECTS_HEADER}, which only services with the SDK send
      */
-    public void onResponse(int status, Collection<String> report) {
+    public void onResponse(CallStatus status, Collection<String> report) {
         tracked.end(() -> evaluate(CallResponse.of(status, report)));
     }
 
@@ -156,7 +159,7 @@ public final class SagaCall implements AutoCloseable {
         } else if (response.isError()) {
             updateDoubtAfterError(response);
         } else {
-            // The status is below 400, but the header reports FAILED. The application therefore sees a success,
+            // The status is no error, but the header reports FAILED. The application therefore sees a success,
             // although the called service has failed.
             addOrReplaceDoubt(
                     Kind.SUCCESS_STATUS.about(subject, response.status()).asCertain());
@@ -200,10 +203,10 @@ public final class SagaCall implements AutoCloseable {
         return mayRunStep && !response.hasFullReport();
     }
 
-    /** Notes that the request has failed without a response. Only a failure to connect shows that it had no effect. */
-    public void onFailure(Throwable failure) {
+    /** Notes that the request has failed without a response. */
+    public void onFailure(CallResult.Failure failure) {
         tracked.end(() -> {
-            if (ConnectFailures.isConnectFailure(failure)) {
+            if (failure instanceof CallResult.NeverSent) {
                 onNoEffect();
             }
             assigned.release();

@@ -48,7 +48,7 @@ public final class SagaInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         SagaSettings config = settings.get(invocation);
-        Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
+        Predicate<@Nullable Object> isError = ErrorResponses.watchForError(invocation);
         SagaScope.Work<@Nullable Object, Throwable> work = () -> {
             Object returned = config.arguments() == null
                     ? MethodOutcomes.proceedUnchecked(invocation)

@@ -90,7 +90,7 @@ public final class SagaWork {
      * @param identity a text that the request shares only with its retries, optionally followed by a semicolon and the
      *     initiator's token
      */
-    public static void beginRequest(SagaContext saga, String identity) {
+    static void beginRequest(SagaContext saga, String identity) {
         String[] parts = identity.split(";", 2);
         String call = parts[0];
         String token = parts.length == 2 ? parts[1] : "";
@@ -168,7 +168,7 @@ public final class SagaWork {
     }
 
     /** Notes that the response has a successful status, although the SDK has rejected work of the request. */
-    public void onHiddenRejection() {
+    void onHiddenRejection() {
         add(CallEffect.FAILED);
     }
 
@@ -222,7 +222,7 @@ public final class SagaWork {
      * @param error whether the status is 4xx or 5xx
      * @param thrown whether the handler has thrown an exception
      */
-    public String report(boolean error, boolean thrown) {
+    String report(boolean error, boolean thrown) {
         // The receipts are read first. A call on another thread adds its doubt before its receipt, so the opposite
         // order could report that receipt without the doubt.
         List<String> known = receipts.all();
@@ -249,7 +249,7 @@ public final class SagaWork {
     }
 
     /** Logs the first doubt, if there is one, of a request whose handler has nevertheless reported success. */
-    public void logIgnoredDoubt(SagaContext saga) {
+    void logIgnoredDoubt(SagaContext saga) {
         doubts().stream()
                 .findFirst()
                 .ifPresent(doubt -> LOG.atLevel(doubt.certain() ? Level.WARN : Level.DEBUG)

@@ -169,9 +169,9 @@ final class StepRecorder {
     private static @Nullable Object callMethod(StepCall call, MethodInvocation invocation) throws Throwable {
         call.beforeMethod();
         call.recordRun();
-        Predicate<@Nullable Object> respondedWithError = CurrentRequest.watchForError(invocation);
+        Predicate<@Nullable Object> respondedWithError = ErrorResponses.watchForError(invocation);
         Object result = MethodOutcomes.proceedAndRequireSuccess(invocation);
-        if (CurrentRequest.isError(result)) {
+        if (ErrorResponses.isError(result)) {
             throw new Declined(result);
         }
         // The status comes from the servlet response or an annotation. The result does not show it, so

@@ -13,7 +13,7 @@
  *       to the thread. {@link LraClient} decides how a saga may end, and {@code LraRequests} sends all requests to the
  *       coordinators.
  *   <li>The package {@code propagation} adds the saga to each outgoing request, which is a {@link SagaCall}. In the
- *       called service, {@code http.SagaFilter} binds it to the request's thread.
+ *       called service, a {@link ReceivedSaga} stands for it.
  *   <li>{@link StepRunner} advises each step. Its {@code StepRecorder} inserts a row into the {@link StepTable}, joins
  *       the saga and calls the step, all in one local transaction. A retry meets that row, and receives the stored
  *       result. {@code CallIds} explains how it finds the row of another nested saga.

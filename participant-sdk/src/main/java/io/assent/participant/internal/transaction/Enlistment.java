@@ -4,8 +4,8 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.call.Problem;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
-import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.state.BranchMember;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.state.ReceivedCall;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * lost, or stripped of its branch header. The initiator would then not list the call's branches in its commit request.
  * If a retry of the call reported success, only half of the transaction would commit.
  *
- * <p>Before the response is sent, {@link BranchReportingResponse} therefore <em>enlists</em> the branches, which makes
+ * <p>Before the response is sent, {@link BranchReport} therefore <em>enlists</em> the branches, which makes
  * them known to the coordinators. If one of the branches has rolled back, it aborts the transaction instead. Only
  * {@link #start} may be called concurrently with the other methods.
  */
@@ -99,7 +99,7 @@ final class Enlistment {
      *
      * @return a problem if the response must not indicate success, because a commit could miss those changes
      */
-    Optional<ProblemResponse> complete() {
+    Optional<Problem> complete() {
         List<Member> branches = ContextState.of(context).branchesWithChanges().stream()
                 .filter(branch -> !isKnownToCaller(branch))
                 .toList();
@@ -167,7 +167,7 @@ final class Enlistment {
         }
     }
 
-    private ProblemResponse enlistmentFailure(String participant, Throwable failure) {
+    private Problem enlistmentFailure(String participant, Throwable failure) {
         ProblemType type = failure instanceof CoordinatorRefusedException rejected
                 ? rejected.type().orElse(ProblemType.NOT_READY)
                 : ProblemType.NOT_READY;
@@ -179,13 +179,13 @@ final class Enlistment {
         };
     }
 
-    private ProblemResponse transactionOver(@Nullable String detail) {
+    private Problem transactionOver(@Nullable String detail) {
         return rolledBack(ProblemType.TRANSACTION_OVER, "The transaction ended before this call completed: " + detail);
     }
 
-    private ProblemResponse rolledBack(ProblemType type, String detail) {
+    private Problem rolledBack(ProblemType type, String detail) {
         String remedy = ". The changes of the call were rolled back. Abort the transaction and begin a new one.";
-        return new ProblemResponse(type, detail + remedy, transaction);
+        return new Problem(type, detail + remedy, transaction);
     }
 
     /**
@@ -194,7 +194,7 @@ final class Enlistment {
      *
      * @return a problem if that request has failed, or if the transaction has already committed
      */
-    Optional<ProblemResponse> abort(String message) {
+    Optional<Problem> abort(String message) {
         if (aborted) {
             return Optional.empty();
         }

@@ -1,7 +1,6 @@
 /**
- * Internal: the called side of a transaction. {@link TransactionFilter} binds the transaction of an incoming request to
- * its thread, {@code Enlistment} registers the request's branches with the coordinators, and {@code
- * BranchReportingResponse} lists them in the response.
+ * Internal: the called side of a transaction, for every transport. {@link TransactionReceiver} admits a call, {@code
+ * Enlistment} registers its branches with the coordinators, and {@link BranchReport} lists them in the response.
  */
 @NullMarked
 package io.assent.participant.internal.transaction;

@@ -18,6 +18,9 @@ import io.assent.participant.internal.http.Gateway;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import io.assent.participant.internal.propagation.http.FeignPropagation;
+import io.assent.participant.internal.propagation.http.HttpPropagator;
+import io.assent.participant.internal.propagation.http.WebClientPropagation;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
@@ -224,8 +227,8 @@ class FeignAndWebClientTest extends InitiatorFixture {
 
     /** Runs the test with a call that reads the body, and whose client adds credentials. */
     private void withAuthorizedCall(String client, String url, Consumer<Supplier<String>> test) {
-        Propagator propagator =
-                new Propagator(this.client.coordinators(), () -> true, null, _ -> false, false, () -> true);
+        HttpPropagator propagator = new HttpPropagator(
+                new Propagator(this.client.coordinators(), () -> true, null, _ -> false, () -> true), false);
         if (client.equals("feign")) {
             test.accept(Feign.builder()
                     .addCapability(new FeignPropagation(propagator))

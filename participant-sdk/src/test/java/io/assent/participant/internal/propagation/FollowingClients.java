@@ -4,6 +4,7 @@ import static org.mockito.AdditionalAnswers.delegatesTo;
 import static org.mockito.Mockito.mock;
 
 import feign.hc5.ApacheHttp5Client;
+import io.assent.participant.internal.propagation.http.FeignPropagation;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;

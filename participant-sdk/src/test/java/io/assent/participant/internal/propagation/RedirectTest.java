@@ -11,6 +11,9 @@ import io.assent.participant.autoconfigure.InitiatorAutoConfiguration;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.propagation.FollowingClients.Bank;
+import io.assent.participant.internal.propagation.http.FeignPropagation;
+import io.assent.participant.internal.propagation.http.HttpPropagator;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import io.assent.participant.internal.propagation.redirect.ClientBuilders;
 import io.assent.participant.internal.propagation.redirect.ConstructedClients;
 import io.assent.participant.internal.propagation.redirect.RedirectPolicy;
@@ -253,8 +256,8 @@ class RedirectTest extends InitiatorFixture {
                 url -> listsAllHosts || url.getPort() == URI.create(bankA.url()).getPort();
         bankA.respond(aResponse().withStatus(307).withHeader("Location", bankB.url() + "/moved"));
         return feign.Feign.builder()
-                .addCapability(new FeignPropagation(
-                        new Propagator(client.coordinators(), () -> true, listed, _ -> false, false, () -> true)))
+                .addCapability(new FeignPropagation(new HttpPropagator(
+                        new Propagator(client.coordinators(), () -> true, listed, _ -> false, () -> true), false)))
                 .requestInterceptor(request -> request.header("Authorization", "Bearer user"))
                 .target(Bank.class, bankA.url());
     }
@@ -288,8 +291,8 @@ class RedirectTest extends InitiatorFixture {
         Predicate<URI> listed = url -> url.getPort() == URI.create(bankA.url()).getPort();
         RestClient rest = RestClient.builder()
                 .requestFactory(shared)
-                .requestInterceptor(new PropagationInterceptor(
-                        new Propagator(client.coordinators(), () -> true, listed, _ -> false, false, () -> true)))
+                .requestInterceptor(new PropagationInterceptor(new HttpPropagator(
+                        new Propagator(client.coordinators(), () -> true, listed, _ -> false, () -> true), false)))
                 .build();
         bankA.respond(aResponse().withStatus(307).withHeader("Location", bankB.url() + "/moved"));
 

@@ -9,6 +9,8 @@ import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import io.assent.participant.internal.propagation.http.HttpPropagator;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import io.assent.protocol.SystemTest;
 import io.assent.transport.HostList;
 import java.net.ConnectException;
@@ -261,8 +263,9 @@ class RejectedCallTest extends InitiatorFixture {
         HostList hosts = new HostList(List.of(host));
         return RestClient.builder()
                 .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(new PropagationInterceptor(new Propagator(
-                        client.coordinators(), () -> true, hosts::contains, _ -> false, false, () -> true)))
+                .requestInterceptor(new PropagationInterceptor(new HttpPropagator(
+                        new Propagator(client.coordinators(), () -> true, hosts::contains, _ -> false, () -> true),
+                        false)))
                 .build();
     }
 

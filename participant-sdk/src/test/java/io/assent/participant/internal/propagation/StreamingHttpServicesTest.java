@@ -3,6 +3,7 @@ package io.assent.participant.internal.propagation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.autoconfigure.HttpServiceAutoConfiguration;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

@@ -19,7 +19,7 @@ import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.initiator.DistributedTransactions;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.state.LocalBranches;
-import io.assent.participant.internal.transaction.TransactionFilter;
+import io.assent.participant.internal.transaction.TransactionReceiver;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
@@ -27,13 +27,12 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.http.HttpStatus;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientException;
@@ -273,9 +272,8 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     }
 
     @Test
-    void callWithCredentialsGoesToTheFallbackOfAnInstanceThatHasReceivedThem(
-            @Autowired FilterRegistrationBean<TransactionFilter> registration) {
-        Objects.requireNonNull(registration.getFilter()).setFallbackUrl(URI.create(DOWNSTREAM.url()));
+    void callWithCredentialsGoesToTheFallbackOfAnInstanceThatHasReceivedThem(@Autowired TransactionReceiver receiver) {
+        ReflectionTestUtils.setField(receiver, "fallback", URI.create(DOWNSTREAM.url()));
         rolledBack.shuttingDown = true;
 
         template.execute(transaction -> http.post()

@@ -14,7 +14,8 @@ import io.assent.participant.internal.state.BranchMember;
 import io.assent.participant.internal.state.ContextState;
 import io.assent.participant.internal.state.LiveMember;
 import io.assent.participant.internal.state.LocalBranches;
-import io.assent.participant.internal.transaction.TransactionFilter;
+import io.assent.participant.internal.transaction.TransactionReceiver;
+import io.assent.participant.internal.transaction.http.TransactionFilter;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
@@ -221,8 +222,11 @@ class TransactionFilterTest extends MiddleServiceFixture {
 
     @Test
     void transactionIsUnboundFromTheThreadEvenIfAResponseCallbackThrows() {
-        TransactionFilter filter = new TransactionFilter(
-                InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofMinutes(1), () -> LocalBranches.NONE);
+        TransactionFilter filter = new TransactionFilter(new TransactionReceiver(
+                InitiatorFixture.client(List.of(COORDINATOR.url())),
+                Duration.ofMinutes(1),
+                () -> LocalBranches.NONE,
+                null));
         MockHttpServletRequest request = new MockHttpServletRequest("POST", "/work");
         request.addHeader("Assent-Transaction", TRANSACTION.toString());
 
@@ -239,8 +243,11 @@ class TransactionFilterTest extends MiddleServiceFixture {
 
     @Test
     void responseCanBeFlushedAfterItsRequestHasEnded() throws Exception {
-        TransactionFilter filter = new TransactionFilter(
-                InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofMinutes(1), () -> LocalBranches.NONE);
+        TransactionFilter filter = new TransactionFilter(new TransactionReceiver(
+                InitiatorFixture.client(List.of(COORDINATOR.url())),
+                Duration.ofMinutes(1),
+                () -> LocalBranches.NONE,
+                null));
         MockHttpServletRequest request = new MockHttpServletRequest("POST", "/work");
         request.addHeader("Assent-Transaction", TRANSACTION.toString());
         request.addHeader("Assent-Path", "unproven");

@@ -11,12 +11,10 @@ import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
-import java.net.URI;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.web.client.HttpClientErrorException;
 
@@ -118,21 +116,6 @@ class WritingPathsTest extends InitiatorFixture {
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining(
                         "other work. bank-a executed 2 calls, but the initiator received responses to only 1");
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "/accounts/17/debit, , POST http://bank/accounts/*/debit",
-        "/v2/accounts/3f2b-77/debit, , POST http://bank/v2/accounts/*/debit",
-        "/accounts/alice/debit, , POST http://bank/accounts/alice/debit",
-        "/accounts/alice/debit, /accounts/{id}/debit?dry={dry}, POST http://bank/accounts/*/debit",
-        "/base/accounts/alice/debit, accounts/{id}/debit, POST http://bank/base/accounts/*/debit",
-        "/accounts, http://{host}/accounts, POST http://bank/accounts",
-        "'', , POST http://bank"
-    })
-    void idsAndTemplateVariablesInAPathAreNormalizedToWildcards(String path, String template, String name) {
-        assertThat(CallPath.of("POST", URI.create("http://bank" + path), template))
-                .isEqualTo(name);
     }
 
     @Test

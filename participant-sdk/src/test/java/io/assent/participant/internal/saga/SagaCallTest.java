@@ -2,8 +2,13 @@ package io.assent.participant.internal.saga;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.internal.call.CallRequest;
+import io.assent.participant.internal.call.CallResult;
+import io.assent.participant.internal.http.HttpStatuses;
+import io.assent.participant.internal.http.SafeMethods;
 import io.assent.participant.saga.SagaContext;
 import java.net.ConnectException;
+import java.net.URI;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -17,11 +22,15 @@ class SagaCallTest {
     private final SagaWork work = SagaWork.of(saga);
 
     private SagaCall post(int room) {
-        return new SagaCall(saga, "POST", "http://hotel/rooms/" + room, new byte[0]);
+        return new SagaCall(saga, request("POST", "http://hotel/rooms/" + room), new byte[0]);
+    }
+
+    private static CallRequest request(String method, String url) {
+        return new CallRequest(method, URI.create(url), !SafeMethods.contains(method), URI::toString);
     }
 
     private static String succeed(SagaCall call) {
-        call.onResponse(200, List.of("applied"));
+        call.onResponse(HttpStatuses.of(200), List.of("applied"));
         return call.id();
     }
 
@@ -43,8 +52,8 @@ class SagaCallTest {
         "POST, 200, unheard-of, uncertain"
     })
     void responseLeavesADoubtUnlessItsStatusMatchesItsEffects(String method, int status, String effects, String doubt) {
-        new SagaCall(saga, method, "http://hotel", null)
-                .onResponse(status, effects == null ? List.of() : List.of(effects));
+        new SagaCall(saga, request(method, "http://hotel"), null)
+                .onResponse(HttpStatuses.of(status), effects == null ? List.of() : List.of(effects));
 
         assertThat(work.doubts().stream()
                         .map(found -> found.certain() ? "uncertain" : "unconfirmed")
@@ -57,7 +66,7 @@ class SagaCallTest {
     @CsvSource({", false", "applied, false", "'applied, 0123abcd', true"})
     void lostResultIsACertainDoubtOnlyIfItHadTheReceiptOfAStep(String effects, boolean certain) {
         SagaCall call = post(1);
-        call.onResponse(200, effects == null ? List.of() : List.of(effects));
+        call.onResponse(HttpStatuses.of(200), effects == null ? List.of() : List.of(effects));
         call.onReadFailure();
 
         assertThat(work.doubts()).extracting(Doubt::certain).containsExactly(certain);
@@ -65,7 +74,7 @@ class SagaCallTest {
 
     @Test
     void failedRetryDoesNotWeakenACertainDoubt() {
-        post(1).onResponse(500, List.of("applied, 0123abcd"));
+        post(1).onResponse(HttpStatuses.of(500), List.of("applied, 0123abcd"));
         post(1).close();
 
         assertThat(work.doubts()).extracting(Doubt::certain).containsExactly(true);
@@ -74,7 +83,7 @@ class SagaCallTest {
     @ParameterizedTest
     @CsvSource({"false, false, applied", "true, false, unconfirmed", "false, true, unconfirmed"})
     void successfulCallOfAThirdPartyIsReportedAsAStepOnlyWithASuccess(boolean error, boolean thrown, String report) {
-        post(1).onResponse(200, List.of());
+        post(1).onResponse(HttpStatuses.of(200), List.of());
 
         assertThat(work.report(error, thrown)).isEqualTo(report);
     }
@@ -85,8 +94,8 @@ class SagaCallTest {
         SagaCall concurrent = post(1);
         lost.close();
         succeed(concurrent);
-        post(1).onFailure(new ConnectException());
-        post(1).onResponse(409, List.of("failed"));
+        post(1).onFailure(new CallResult.NeverSent(new ConnectException()));
+        post(1).onResponse(HttpStatuses.of(409), List.of("failed"));
         assertThat(work.doubts()).hasSize(1);
 
         assertThat(succeed(post(1))).isEqualTo(lost.id());

@@ -2,7 +2,7 @@ package io.assent.demo.cluster;
 
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.participant.internal.propagation.PropagationInterceptor;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;

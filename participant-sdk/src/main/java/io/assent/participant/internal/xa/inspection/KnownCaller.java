@@ -69,7 +69,7 @@ public enum KnownCaller {
     }
 
     private static final int NEAR_FRAMES = 64;
-    private static final String FILTER = "io.assent.participant.internal.transaction.TransactionFilter";
+    private static final String FILTER = "io.assent.participant.internal.transaction.http.TransactionFilter";
     private static final Predicate<StackFrame> REQUEST_ENTRY = inClass(FILTER);
     private static final Predicate<StackFrame> TRANSACTION_ENTRY =
             inClass(FILTER, "io.assent.participant.internal.initiator.DistributedTransactions");

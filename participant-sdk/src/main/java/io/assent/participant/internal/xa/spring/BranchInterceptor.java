@@ -6,6 +6,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.context.CurrentCall;
 import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.context.ThreadTransaction;
@@ -30,8 +31,6 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.DefaultTransactionStatus;
-import org.springframework.web.context.request.RequestContextHolder;
-import org.springframework.web.context.request.ServletRequestAttributes;
 
 /**
  * Runs a {@code @Branch} method as a unit of work in the branch. The unit is a Spring transaction of the application's
@@ -151,13 +150,12 @@ public final class BranchInterceptor implements MethodInterceptor {
 
     /** Returns whether this thread serves a request whose caller says that it has a transaction but has not sent it. */
     private static boolean hasCallerWithheldItsTransaction() {
-        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
-                && current.getRequest().getHeader(Headers.UNPROPAGATED) != null;
+        return CurrentCall.findHeader(Headers.UNPROPAGATED) != null;
     }
 
     private static boolean isInRequestWithoutTransactionHeader() {
-        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
-                && current.getRequest().getHeader(Headers.TRANSACTION) == null;
+        CurrentCall call = CurrentCall.get();
+        return call != null && call.header(Headers.TRANSACTION) == null;
     }
 
     private static String explainMissingTransaction() {

@@ -5,8 +5,9 @@ import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.initiator.DistributedTransactions;
-import io.assent.participant.internal.propagation.PropagationInterceptor;
 import io.assent.participant.internal.propagation.Propagator;
+import io.assent.participant.internal.propagation.http.HttpPropagator;
+import io.assent.participant.internal.propagation.http.PropagationInterceptor;
 import io.assent.participant.internal.state.LocalBranches;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -59,8 +60,9 @@ public abstract class InitiatorFixture {
     public static RestClient http(RestCoordinatorClient client) {
         return RestClient.builder()
                 .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(new PropagationInterceptor(new Propagator(
-                        client.coordinators(), client::acceptsVotes, null, _ -> false, false, () -> true)))
+                .requestInterceptor(new PropagationInterceptor(new HttpPropagator(
+                        new Propagator(client.coordinators(), client::acceptsVotes, null, _ -> false, () -> true),
+                        false)))
                 .build();
     }
 
