@@ -8,10 +8,10 @@ import io.assent.participant.internal.initiator.DistributedTransactionIntercepto
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.xa.ParticipantDatabase;
-import io.assent.participant.internal.xa.TransactionKeyCleanup;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.ParticipantIdentity;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
+import io.assent.participant.internal.xa.engine.TransactionKeyCleanup;
 import io.assent.participant.internal.xa.http.AcceptorClient;
 import io.assent.participant.internal.xa.http.PeerClient;
 import io.assent.participant.internal.xa.spring.OwnBranches;

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.xa;
+package io.assent.participant.internal.xa.engine;
 
 import io.assent.participant.internal.xa.branch.PeriodicReporter;
 import io.assent.participant.internal.xa.store.TransactionKeyTable;
