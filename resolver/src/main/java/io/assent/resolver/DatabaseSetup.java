@@ -72,7 +72,7 @@ final class DatabaseSetup implements BeanPostProcessor {
                     connection,
                     dialect,
                     prefix,
-                    !beans.getBean(ParticipantDatabase.class).refusesBranches());
+                    !beans.getBean(ParticipantDatabase.class).engineDatabase().refusesBranches());
             new RoutineInstaller(dataSource, dialect, clients, properties.schema(), database.resource())
                     .provide(connection);
             WaitSource waits = properties.pollLockWaits()

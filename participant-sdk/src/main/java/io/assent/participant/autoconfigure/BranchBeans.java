@@ -22,6 +22,7 @@ import io.assent.participant.internal.xa.branch.ParticipantIdentity;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import io.assent.participant.internal.xa.branch.WaitReporter;
+import io.assent.participant.internal.xa.engine.EngineDatabase;
 import io.assent.participant.internal.xa.http.HeuristicsClient;
 import io.assent.participant.internal.xa.spring.ResourceBinding;
 import io.assent.participant.internal.xa.spring.XaParticipant;
@@ -100,7 +101,8 @@ final class BranchBeans extends ParticipantBeanRegistrar {
         }
         ParticipantTables tables =
                 participant.get(ParticipantDatabase.Opened.class).tables();
-        return new UnhandledActions(new ActionJournal(tables), participant.get(ParticipantDatabase.class)::hasJournal);
+        EngineDatabase database = participant.get(ParticipantDatabase.class).engineDatabase();
+        return new UnhandledActions(new ActionJournal(tables), database::hasJournal);
     }
 
     /** {@link ActionAutoConfiguration} registers the gate bean, and applies only if there is an action handler. */

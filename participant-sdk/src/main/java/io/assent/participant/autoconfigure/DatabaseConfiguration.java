@@ -7,6 +7,7 @@ import io.assent.participant.internal.resource.Ledger;
 import io.assent.participant.internal.saga.SagaMethods;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.BranchRecovery;
+import io.assent.participant.internal.xa.engine.EngineDatabase;
 import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
@@ -76,12 +77,12 @@ final class DatabaseConfiguration {
                 dataSource.getBeanInstance(),
                 dataSource.getBeanName(),
                 xaDataSource,
-                new ParticipantDatabase.Settings(
+                properties.bypassWrappers(),
+                new EngineDatabase.Settings(
                         participant.id(),
                         tableSchema,
                         connections,
                         properties.databaseTimeout(),
-                        properties.bypassWrappers(),
                         properties.pollLockWaits(),
                         properties.requireDurability(),
                         SagaMethods.areOnlyStepsDeclared(beans)));
@@ -89,7 +90,7 @@ final class DatabaseConfiguration {
 
     private static ParticipantDatabase.Opened open(ParticipantBeans participant) throws SQLException {
         ParticipantDatabase database = participant.get(ParticipantDatabase.class);
-        if (!database.hasTables()) {
+        if (!database.engineDatabase().hasTables()) {
             runInitializers(participant.beanFactory());
         }
         return database.open(participant.properties().schema());
@@ -137,7 +138,7 @@ final class DatabaseConfiguration {
     EarlyRecoveryDetector.RecoveryStarted assentOldBranches(ConfigurableListableBeanFactory beans) throws SQLException {
         for (ParticipantBeans participant : ParticipantBeans.all(beans)) {
             if (!isBeingOpened(participant)
-                    && participant.get(ParticipantDatabase.class).hasTables()) {
+                    && participant.get(ParticipantDatabase.class).engineDatabase().hasTables()) {
                 participant.get(BranchRecovery.class).startEarly();
             }
         }
@@ -159,6 +160,7 @@ final class DatabaseConfiguration {
         return () -> ParticipantBeans.all(beans)
                 .forEach(participant -> participant
                         .get(ParticipantDatabase.class)
+                        .engineDatabase()
                         .requireDurability(participant.get(BranchResource.class)));
     }
 

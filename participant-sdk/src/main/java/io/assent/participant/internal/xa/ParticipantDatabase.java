@@ -5,15 +5,9 @@ import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.SqlAccess;
-import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
-import io.assent.participant.internal.jdbc.dialect.DialectSelector;
-import io.assent.participant.internal.jdbc.dialect.DurabilityProblem;
-import io.assent.participant.internal.jdbc.dialect.LockWaits;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.PoolSettings;
-import io.assent.participant.internal.jdbc.pool.XaDataSourceFactory;
-import io.assent.participant.internal.jdbc.pool.XaPool;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
 import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.resource.Ledger;
@@ -22,16 +16,11 @@ import io.assent.participant.internal.xa.branch.WaitSource;
 import io.assent.participant.internal.xa.connection.PoolLocator;
 import io.assent.participant.internal.xa.connection.UnitSession;
 import io.assent.participant.internal.xa.connection.WatchedDataSource;
-import io.assent.participant.internal.xa.resource.DatabaseWaits;
-import io.assent.participant.internal.xa.resource.XaDatabase;
+import io.assent.participant.internal.xa.engine.EngineDatabase;
 import io.assent.participant.internal.xa.spring.BranchAccess;
-import io.assent.participant.internal.xa.store.BranchRecordStore;
-import io.assent.participant.internal.xa.store.DatabaseLedger;
 import io.assent.participant.internal.xa.store.ParticipantTables;
-import io.assent.participant.internal.xa.store.TableLocator;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -45,37 +34,16 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /**
- * The participant's database: the application's pool, the dialect, and the SDK's own pool for branches.
+ * A participant's database in a Spring application. It connects an {@link EngineDatabase} to the application's
+ * intercepted data source, through which units of work reach their branches.
  *
- * <p>The auto-configuration sets it up in two steps. The constructor checks the database and creates the SDK's pool.
- * {@link #open} then creates or validates the tables, and returns the parts that a participant is built from.
+ * <p>The auto-configuration sets it up in two steps. The constructor finds the application's pool and checks the
+ * database. {@link #open} then creates or validates the tables, and returns the parts that a participant is built from.
  */
 public final class ParticipantDatabase implements AutoCloseable {
 
     private static final Pattern EMBEDDED_H2 = Pattern.compile("jdbc:([\\w-]+:)?h2:(?!tcp:|ssl:)");
     private static final Logger LOG = LoggerFactory.getLogger(ParticipantDatabase.class);
-
-    /**
-     * The participant's database settings.
-     *
-     * @param participant the participant ID
-     * @param tableSchema the schema of the participant's tables, or null to look for them
-     * @param connections how many branches may be live at once, or null to follow the application's pool
-     * @param timeout the time limit of XA calls and of the SDK's own statements
-     * @param bypassWrappers whether to start although branches would bypass a wrapper of the data source
-     * @param pollLockWaits whether to read the database's lock waits
-     * @param requireDurability whether to refuse a database that can lose acknowledged work
-     * @param declaresOnlySteps whether the service declares saga steps and no branches
-     */
-    public record Settings(
-            String participant,
-            @Nullable String tableSchema,
-            @Nullable Integer connections,
-            Duration timeout,
-            boolean bypassWrappers,
-            boolean pollLockWaits,
-            boolean requireDurability,
-            boolean declaresOnlySteps) {}
 
     /**
      * The database once its tables exist.
@@ -97,14 +65,7 @@ public final class ParticipantDatabase implements AutoCloseable {
 
     private final String participant;
     private final WatchedDataSource dataSource;
-    private final Dialect dialect;
-    private final LockWaits locks;
-    private final XaPool pool;
-    private final TableLocator locator;
-    private final @Nullable DurabilityProblem durabilityProblem;
-
-    /** The qualifier of the participant's table names, once the database is open. */
-    private volatile @Nullable String tablePrefix;
+    private final EngineDatabase database;
 
     /**
      * Finds the pool behind the data source and checks the database.
@@ -112,67 +73,24 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param bean the participant's data source, with all of its wrappers
      * @param name its bean name, for messages
      * @param xaDataSource the application's own XA data source, or null to derive one from the pool
+     * @param bypassWrappers whether to start although branches would bypass a wrapper of the data source
      * @throws StartupRefusedException if branches would not be safe or could not be opened
      */
-    public ParticipantDatabase(DataSource bean, String name, @Nullable XADataSource xaDataSource, Settings settings)
+    public ParticipantDatabase(
+            DataSource bean,
+            String name,
+            @Nullable XADataSource xaDataSource,
+            boolean bypassWrappers,
+            EngineDatabase.Settings settings)
             throws SQLException {
         this.participant = settings.participant();
-        this.dataSource = PoolLocator.locate(bean, name, settings.bypassWrappers());
-        PoolSettings poolSettings = PoolSettings.of(dataSource.target());
-        int connections = Objects.requireNonNullElse(settings.connections(), poolSettings.size());
-        try (Connection connection = DruidFilters.bypass(dataSource.target().getConnection())) {
-            this.dialect = DialectSelector.of(connection);
-            int maxBranches = settings.declaresOnlySteps() ? 0 : connections; // Saga steps prepare nothing.
-            dialect.makeReady(connection, maxBranches);
-            this.durabilityProblem = settings.requireDurability()
-                    ? BuiltInDialect.of(dialect)
-                            .findDurabilityProblem(connection, maxBranches > 0)
-                            .orElse(null)
-                    : null;
-            this.locks = settings.pollLockWaits() ? BuiltInDialect.of(dialect).lockWaits() : LockWaits.NONE;
-            locks.checkServer(connection);
-        }
-        dataSource.guardWith(dialect.guard());
-        if (poolSettings.url() != null) {
-            dialect.checkUrl(poolSettings.url());
-        }
-        this.pool = new XaPool(
-                xaDataSource != null
-                        ? () -> xaDataSource
-                        : XaDataSourceFactory.forPool(poolSettings, name, settings.timeout()),
-                dialect,
-                "assent-" + participant,
-                connections,
-                poolSettings,
-                settings.timeout());
-        this.locator = new TableLocator(participant, pool.spares(), dialect, settings.tableSchema(), pool.schema());
-        if (durabilityProblem != null) {
-            pool.refuseBranches(durabilityProblem.description() + " The participant's log has the remedy");
-        }
+        this.dataSource = PoolLocator.locate(bean, name, bypassWrappers);
+        this.database = new EngineDatabase(dataSource.target(), name, xaDataSource, settings);
+        dataSource.guardWith(database.dialect().guard());
     }
 
-    /** Returns whether the database can lose acknowledged work, and therefore gets no new branches. */
-    public boolean refusesBranches() {
-        return durabilityProblem != null;
-    }
-
-    /**
-     * Fails startup if the database {@linkplain #refusesBranches gets no new branches}, unless it has prepared ones.
-     * Those would keep their locks until a service completes them.
-     */
-    public void requireDurability(BranchResource branches) {
-        if (durabilityProblem == null) {
-            return;
-        }
-        if (branches.prepared().isEmpty()) {
-            throw new StartupRefusedException(durabilityProblem.description(), durabilityProblem.action());
-        }
-        LOG.error(
-                "{} The service completes its prepared branches, and rejects new ones. {} Then restart the service."
-                        + " participant={}",
-                durabilityProblem.description(),
-                durabilityProblem.action(),
-                participant);
+    public EngineDatabase engineDatabase() {
+        return database;
     }
 
     /**
@@ -214,24 +132,9 @@ public final class ParticipantDatabase implements AutoCloseable {
         return dataSource.name();
     }
 
-    /** Returns whether the participant's tables exist. */
-    public boolean hasTables() throws SQLException {
-        return has(Schema.BRANCH_TABLES);
-    }
-
     /** Returns whether the tables of a feature exist. */
     public boolean has(Schema.Tables tables) throws SQLException {
-        return Schema.existsIn(pool.spares(), dialect, tables.withPrefix(tablePrefix()));
-    }
-
-    /** Returns whether the tables of the action journal exist. */
-    public boolean hasJournal() throws SQLException {
-        return Schema.actionsExistIn(pool.spares(), dialect, tablePrefix());
-    }
-
-    private String tablePrefix() throws SQLException {
-        String known = tablePrefix;
-        return known != null ? known : locator.locate();
+        return database.has(tables);
     }
 
     /**
@@ -240,36 +143,24 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @throws StartupRefusedException if the tables are missing or belong to another participant
      */
     public Opened open(Schema schema) throws SQLException {
-        String prefix = prepareBranchTables(schema);
-        DatabaseTraits traits;
-        try (Connection connection = pool.spares().getConnection()) {
-            traits = DatabaseTraits.of(dialect, connection).withTablePrefix(prefix);
+        EngineDatabase.Opened opened = database.open(schema);
+        ParticipantTables tables = opened.tables();
+        DatabaseTraits traits = tables.traits();
+        try (Connection connection = tables.spares().getConnection()) {
+            dataSource.replicas().register(participant, traits.tablePrefix(), connection, tables.ledger());
         }
-        BranchRecordStore records = new BranchRecordStore(participant, pool.spares(), dialect, traits);
-        XaDatabase resource = new XaDatabase(participant, pool, records, dialect);
-        resource.requireRecovery();
-        DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
-        ledger.open();
-        try (Connection connection = pool.spares().getConnection()) {
-            dataSource.replicas().register(participant, prefix, connection, ledger);
-        }
-        dataSource.bindToParticipant(participant, traits, pool);
+        dataSource.bindToParticipant(participant, traits, database.pool());
         return new Opened(
-                resource,
-                ledger,
+                opened.resource(),
+                opened.ledger(),
                 branch -> new UnitSession(branch, traits),
-                new ParticipantTables(pool.spares(), dialect, traits, records, ledger),
-                new DatabaseWaits(resource, traits, locks),
-                new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
-    }
-
-    /** Locates the participant's own tables, creates or validates them, and returns the qualifier of their names. */
-    private String prepareBranchTables(Schema schema) throws SQLException {
-        boolean createsTables = schema == Schema.CREATE && !hasTables();
-        String prefix = createsTables ? locator.locateOrClaim() : locator.locate();
-        tablePrefix = prefix;
-        schema.apply(pool.spares(), dialect, Schema.BRANCH_TABLES.withPrefix(prefix));
-        return prefix;
+                tables,
+                opened.waits(),
+                new SqlAccess(
+                        tables.dialect(),
+                        traits.tablePrefix(),
+                        onApplicationPool(),
+                        dataSource::transactionConnection));
     }
 
     /**
@@ -277,6 +168,7 @@ public final class ParticipantDatabase implements AutoCloseable {
      * must not occupy the spare connections of the SDK's pool, which recovery needs.
      */
     private LocalTransactions onApplicationPool() {
+        Dialect dialect = database.dialect();
         DataSource guarded = new DelegatingDataSource(dataSource.target()) {
             @Override
             public Connection getConnection() throws SQLException {
@@ -308,11 +200,11 @@ public final class ParticipantDatabase implements AutoCloseable {
                             + " spring.datasource.url to a durable database.",
                     records);
         }
-        schema.apply(pool.spares(), dialect, tables.withPrefix(tablePrefix()));
+        database.setUpTables(schema, tables);
     }
 
     @Override
     public void close() {
-        pool.close();
+        database.close();
     }
 }
