@@ -4,7 +4,6 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
@@ -22,14 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.core.task.TaskRejectedException;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
  * Completes the branches that no coordinator's message completes. It repeats four tasks in the background:
@@ -45,12 +40,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
 
     static final int MAX_LOOKUP_SIZE = 1000;
 
-    /** How many branches may wait for the database before others queue. Each wait has a time limit. */
-    private static final int BRANCH_THREADS = 32;
-
-    /** One for each periodic task and one for the first refresh, so that a slow one cannot delay the deadlines. */
-    private static final int SCHEDULER_THREADS = 5;
-
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -65,8 +54,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     private final CoordinatorClient coordinators;
     private final NoticeCounters notices;
     private final Duration scanInterval;
-    private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
-    private final ThreadPoolTaskExecutor branchThreads = new ThreadPoolTaskExecutor();
 
     /** The branches with an unfinished task. Each has at most one, which bounds the queue by the number of branches. */
     private final Set<LiveBranch> busy = ConcurrentHashMap.newKeySet();
@@ -76,8 +63,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
 
     private volatile @Nullable Scan lastScan;
 
-    /** False only before the first start, when {@link #startEarly} runs the tasks on its own thread. */
-    private volatile boolean usesBranchThreads;
+    /** Null only before the first start, when {@link #startEarly} runs the tasks on its own thread. */
+    private volatile @Nullable RecoveryThreads threads;
 
     /** The result and time of one scan for prepared branches. */
     private record Scan(Instant time, Set<TransactionId> transactions) {}
@@ -101,12 +88,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         this.coordinators = coordinators;
         this.notices = notices;
         this.scanInterval = scanInterval;
-        branchThreads.setCorePoolSize(BRANCH_THREADS);
-        branchThreads.setAllowCoreThreadTimeOut(true);
-        BackgroundThreads.configure(branchThreads, "assent-recovery-branch-", SHUTDOWN_TIMEOUT);
-        scheduler.setPoolSize(SCHEDULER_THREADS);
-        BackgroundThreads.configure(scheduler, "assent-recovery-", SHUTDOWN_TIMEOUT);
-        scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
     }
 
     /**
@@ -125,15 +106,14 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             return;
         }
         super.start();
-        branchThreads.initialize();
-        usesBranchThreads = true;
-        scheduler.initialize();
-        scheduler.execute(incarnations::refresh);
-        schedule(scanInterval, this::findPrepared);
-        schedule(TICK, this::checkDeadlines);
-        schedule(TICK, this::lookUpOutcomes);
+        RecoveryThreads started = new RecoveryThreads();
+        threads = started;
+        started.runOnce(incarnations::refresh);
+        started.repeat(scanInterval, this::findPrepared);
+        started.repeat(TICK, this::checkDeadlines);
+        started.repeat(TICK, this::lookUpOutcomes);
         OrphanedBranches orphans = new OrphanedBranches(branches, coordinators);
-        schedule(TICK, () -> orphans.find().forEach(this::rollBackOrphan));
+        started.repeat(TICK, () -> orphans.find().forEach(this::rollBackOrphan));
     }
 
     private void checkDeadlines() {
@@ -163,7 +143,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
      * on the caller's thread instead.
      */
     private void submit(LiveBranch branch, Runnable task) {
-        if (!usesBranchThreads) {
+        RecoveryThreads current = threads;
+        if (current == null) {
             task.run();
             return;
         }
@@ -171,9 +152,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         if (alreadyBusy) {
             return;
         }
-        try {
-            branchThreads.execute(() -> runAndRelease(branch, task));
-        } catch (TaskRejectedException e) {
+        if (!current.tryRunForBranch(() -> runAndRelease(branch, task))) {
             busy.remove(branch); // The application is shutting down.
         }
     }
@@ -186,11 +165,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         } finally {
             busy.remove(branch);
         }
-    }
-
-    private void schedule(Duration interval, Runnable task) {
-        // The task ends with the scheduler, and failures go to the error handler.
-        ScheduledFuture<?> _ = scheduler.scheduleWithFixedDelay(task, interval);
     }
 
     /**
@@ -325,8 +299,10 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     @Override
     public void stop() {
         super.stop();
-        scheduler.shutdown();
-        branchThreads.shutdown();
+        RecoveryThreads current = threads;
+        if (current != null) {
+            current.shutDown(SHUTDOWN_TIMEOUT);
+        }
     }
 
     /** Recovery may begin before startup has finished, so it must also stop if startup fails. */
