@@ -2,7 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.xa.branch.BranchRegistry;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -27,12 +27,12 @@ public final class AssentHealthAutoConfiguration {
      */
     @Bean
     @ConditionalOnMissingBean(name = "assentHealthIndicator")
-    HealthIndicator assentHealthIndicator(CoordinatorClient coordinators, ObjectProvider<BranchRegistry> branches) {
+    HealthIndicator assentHealthIndicator(CoordinatorClient coordinators, ObjectProvider<ParticipantEngine> engines) {
         return coordinators instanceof RestCoordinatorClient client
                 ? new AssentHealth(
                         client,
-                        () -> branches.stream()
-                                .map(BranchRegistry::longestInDoubt)
+                        () -> engines.stream()
+                                .map(engine -> engine.branches().longestInDoubt())
                                 .max(Duration::compareTo),
                         AssentHealth.MAX_STATUS_AGE)
                 : () -> Health.unknown()

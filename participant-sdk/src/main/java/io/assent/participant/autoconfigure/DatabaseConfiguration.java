@@ -6,8 +6,8 @@ import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.resource.Ledger;
 import io.assent.participant.internal.saga.SagaMethods;
 import io.assent.participant.internal.xa.ParticipantDatabase;
-import io.assent.participant.internal.xa.branch.BranchRecovery;
 import io.assent.participant.internal.xa.engine.EngineDatabase;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
@@ -138,8 +138,11 @@ final class DatabaseConfiguration {
     EarlyRecoveryDetector.RecoveryStarted assentOldBranches(ConfigurableListableBeanFactory beans) throws SQLException {
         for (ParticipantBeans participant : ParticipantBeans.all(beans)) {
             if (!isBeingOpened(participant)
-                    && participant.get(ParticipantDatabase.class).engineDatabase().hasTables()) {
-                participant.get(BranchRecovery.class).startEarly();
+                    && participant
+                            .get(ParticipantDatabase.class)
+                            .engineDatabase()
+                            .hasTables()) {
+                participant.get(ParticipantEngine.class).startRecoveryEarly();
             }
         }
         return new EarlyRecoveryDetector.RecoveryStarted();

@@ -10,13 +10,9 @@ import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.transaction.TransactionReceiver;
 import io.assent.participant.internal.transaction.http.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.ssl.DefaultSslBundleRegistry;
-import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -30,40 +26,15 @@ import org.springframework.util.function.SingletonSupplier;
  * distributed transactions, and the propagation of transactions through its requests.
  */
 @AutoConfiguration
-@EnableConfigurationProperties(InitiatorProperties.class)
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
-@Import({DistributedAdviceConfiguration.class, PropagationConfiguration.class})
+@Import({CoordinatorConfiguration.class, DistributedAdviceConfiguration.class, PropagationConfiguration.class})
 public final class InitiatorAutoConfiguration {
-
-    @Bean
-    ServiceSecurity assentServiceSecurity(InitiatorProperties properties, ObjectProvider<SslBundles> bundles) {
-        return ServiceSecurity.of(properties.security(), bundles.getIfAvailable(DefaultSslBundleRegistry::new));
-    }
 
     /** An application that shows its exceptions' messages to any caller may also show them to the coordinators. */
     @Bean
     FailureText.Policy assentFailureTextPolicy(Environment environment) {
         return new FailureText.Policy(
                 "always".equalsIgnoreCase(environment.getProperty("spring.web.error.include-message")));
-    }
-
-    @Bean
-    static LocalParticipants assentLocalParticipants() {
-        return new LocalParticipants();
-    }
-
-    @Bean
-    @ConditionalOnMissingBean(CoordinatorClient.class)
-    static RestCoordinatorClient assentCoordinatorClient(
-            InitiatorProperties properties, ServiceSecurity security, LocalParticipants local) {
-        RestCoordinatorClient client = new RestCoordinatorClient(
-                security.forCoordinators(),
-                properties.coordinators(),
-                properties.initiator().connectTimeout(),
-                properties.initiator().requestTimeout());
-        client.setLeasesIds(properties.initiator().leaseIds());
-        client.setLocalParticipants(local);
-        return client;
     }
 
     @Bean
@@ -97,17 +68,7 @@ public final class InitiatorAutoConfiguration {
             CoordinatorClient client, InitiatorProperties properties, ServiceSecurity security) {
         return client instanceof RestCoordinatorClient rest
                 ? rest
-                : assentCoordinatorClient(properties, security, new LocalParticipants());
-    }
-
-    @Bean
-    ClusterRefresh assentClusterRefresh(CoordinatorClient coordinators, InitiatorProperties properties) {
-        return new ClusterRefresh(coordinators, properties.initiator().requestTimeout(), ClusterRefresh.INTERVAL);
-    }
-
-    @Bean
-    StartupSummary assentStartupSummary(ConfigurableListableBeanFactory beans, InitiatorProperties properties) {
-        return new StartupSummary(beans, properties.coordinators());
+                : CoordinatorConfiguration.assentCoordinatorClient(properties, security, new LocalParticipants());
     }
 
     @Bean

@@ -8,19 +8,12 @@ import io.assent.participant.internal.initiator.DistributedTransactionIntercepto
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.state.LocalBranches;
 import io.assent.participant.internal.xa.ParticipantDatabase;
-import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.ParticipantIdentity;
-import io.assent.participant.internal.xa.branch.PeerInquirer;
-import io.assent.participant.internal.xa.engine.TransactionKeyCleanup;
-import io.assent.participant.internal.xa.http.AcceptorClient;
-import io.assent.participant.internal.xa.http.PeerClient;
 import io.assent.participant.internal.xa.spring.OwnBranches;
 import io.assent.participant.internal.xa.spring.OwnParticipants;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.spring.XaParticipant;
 import io.assent.participant.internal.xa.store.TransactionKeyTable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -29,9 +22,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.web.server.autoconfigure.ServerProperties;
-import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -42,56 +33,16 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Configures the service as a participant, whose databases take part in distributed transactions through XA. This class
- * defines the beans that all databases share. The imported classes define separate beans for each database.
+ * and {@link EngineConfiguration} define the beans that all databases share. The other imported classes define separate
+ * beans for each database.
  */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
 @ConditionalOnProperty("assent.participant.id")
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnClass({DelegatingDataSource.class, HikariDataSource.class, ServerProperties.class})
-@EnableConfigurationProperties({ParticipantProperties.class, ServerProperties.class})
-@Import({DatabaseConfiguration.class, BranchBeans.class})
+@Import({DatabaseConfiguration.class, EngineConfiguration.class, BranchBeans.class})
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class ParticipantAutoConfiguration {
-
-    private static final Logger LOG = LoggerFactory.getLogger(ParticipantAutoConfiguration.class);
-
-    /** Provides the URL at which coordinators reach this instance. */
-    @Bean
-    EndpointUrl assentEndpointUrl(
-            ServerProperties server, ParticipantProperties properties, ApplicationContext context) {
-        return new EndpointUrl(server, properties.url(), context instanceof WebServerApplicationContext);
-    }
-
-    /** Asks the other participants of a THREE_PHASE transaction for its outcome if no coordinator is reachable. */
-    @Bean
-    PeerInquirer assentPeers(
-            ParticipantProperties properties, InitiatorProperties initiator, ServiceSecurity security) {
-        if (properties.peers() && security.requireSignature() && security.sharedSecret() == null) {
-            LOG.warn(
-                    "assent.participant.peers is true, but inquiries from peers will be rejected, because they cannot be"
-                            + " authenticated. Set the same assent.security.secret on all peers.");
-        }
-        return properties.peers()
-                ? new PeerClient(
-                        security.forPeers(),
-                        security.tls(),
-                        initiator.initiator().connectTimeout(),
-                        initiator.initiator().requestTimeout())
-                : PeerInquirer.NONE;
-    }
-
-    /** Sends the votes in a PAXOS_COMMIT transaction straight to the acceptors, instead of through the leader. */
-    @Bean
-    DirectVotes assentDirectVotes(
-            ParticipantProperties properties, ServiceSecurity security, CoordinatorClient coordinators) {
-        return properties.directVotes()
-                ? new AcceptorClient(
-                        security.forCoordinators(),
-                        security.voteRecipients(),
-                        coordinators::nodes,
-                        properties.directVoteTimeout())
-                : DirectVotes.NONE;
-    }
 
     /** Lists this service's participants, one for each of its databases. */
     @Bean
@@ -144,11 +95,6 @@ public final class ParticipantAutoConfiguration {
             ParticipantProperties properties,
             CoordinatorClient coordinators) {
         return new TransactionKeyTable(identity.participant(), main.tables(), properties.schema(), coordinators);
-    }
-
-    @Bean
-    TransactionKeyCleanup assentTransactionKeyCleanup(TransactionKeyTable keys) {
-        return new TransactionKeyCleanup(keys);
     }
 
     /** Creates or validates the table of keys at startup, if an annotation shows that the service needs it. */

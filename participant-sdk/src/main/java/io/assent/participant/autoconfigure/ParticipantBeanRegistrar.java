@@ -18,7 +18,7 @@ import org.springframework.util.function.ThrowingSupplier;
  *
  * <pre>{@code
  * List<Recipe> recipes(ParticipantBeans participant) {
- *     return List.of(recipe(NoticeCounters.class, () -> new NoticeCounters(participant.id())));
+ *     return List.of(recipe(ParticipantEngine.class, () -> engine(participant)));
  * }
  * }</pre>
  *

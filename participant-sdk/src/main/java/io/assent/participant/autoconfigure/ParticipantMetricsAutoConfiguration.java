@@ -2,7 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.internal.xa.branch.BranchMetrics;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
-import io.assent.participant.internal.xa.branch.NoticeCounters;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.participant.internal.xa.spring.LocalCallMetrics;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.List;
@@ -28,10 +28,11 @@ public final class ParticipantMetricsAutoConfiguration {
 
         @Override
         List<Recipe> recipes(ParticipantBeans participant) {
-            return List.of(recipe(
-                    BranchMetrics.class,
-                    () -> new BranchMetrics(
-                            participant.get(BranchRegistry.class), participant.get(NoticeCounters.class))));
+            return List.of(recipe(BranchMetrics.class, () -> metrics(participant.get(ParticipantEngine.class))));
+        }
+
+        private static BranchMetrics metrics(ParticipantEngine engine) {
+            return new BranchMetrics(engine.branches(), engine.notices());
         }
     }
 }

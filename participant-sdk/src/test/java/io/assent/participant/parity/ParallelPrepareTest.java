@@ -8,8 +8,8 @@ import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.state.BranchMember;
 import io.assent.participant.internal.state.ContextState;
-import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
@@ -94,7 +94,7 @@ class ParallelPrepareTest {
     void instanceThatShutsDownPreparesItsOwnBranch() {
         service(true).run(application -> {
             JdbcService service = JdbcService.of(application);
-            application.getBean(BranchDrain.class).stop();
+            application.getBean(ParticipantEngine.class).drain().stop();
 
             order(service, null);
 

@@ -5,7 +5,6 @@ import io.assent.participant.internal.action.journal.ActionJournal.Backlog;
 import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.concurrent.PhasedLifecycle;
-import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
@@ -49,7 +48,7 @@ public final class ActionWorker extends PhasedLifecycle {
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
 
     /** Stops the worker after the drain, so that it still completes the actions of branches that end meanwhile. */
-    private static final int PHASE = BranchDrain.LAST_PHASE - 256;
+    private static final int PHASE = DRAIN_PHASE - 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(ActionWorker.class);
 

@@ -5,6 +5,12 @@ import org.springframework.context.SmartLifecycle;
 /** A bean that Spring starts and stops in a fixed phase. A subclass adds its work to both methods. */
 public abstract class PhasedLifecycle implements SmartLifecycle {
 
+    /**
+     * The phase of the drain's last step, after which no branch does any more work. Higher phases stop first. Spring
+     * Boot's web server stops accepting connections and finishes its requests at {@code DEFAULT_PHASE - 1024}.
+     */
+    public static final int DRAIN_PHASE = DEFAULT_PHASE - 1536;
+
     private final int phase;
     private volatile boolean running;
 

@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.protocol.participant.BranchEvent;
 import java.time.Duration;
 import java.util.Set;
@@ -20,23 +19,14 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #stop} runs while the web server still accepts connections, because the coordinators must reach the
  *       branches. It turns away calls for new branches, and waits until the accepted calls and the existing branches
  *       are decided. This service can still initiate transactions, which its running requests may need.
- *   <li>{@link AfterRequests} runs once the web server has finished its requests. It admits no branch at all, and waits
+ *   <li>{@link #stopAfterRequests} runs once the web server has finished its requests. It admits no branch at all, and waits
  *       for those of the transactions that this service has initiated.
  * </ol>
  *
  * <p>Work that has not been prepared by the end of its step is rolled back. Prepared branches stay prepared in the
  * resource, and are recovered at the next startup.
  */
-public final class BranchDrain extends PhasedLifecycle {
-
-    /**
-     * Higher phases stop first. Spring Boot's web server stops accepting connections and finishes its requests at
-     * {@code DEFAULT_PHASE - 1024}, which lies between the two steps.
-     */
-    private static final int FIRST_PHASE = DEFAULT_PHASE - 512;
-
-    /** The phase of the second step, after which no branch does any more work. */
-    public static final int LAST_PHASE = DEFAULT_PHASE - 1536;
+public final class BranchDrain {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Logger LOG = LoggerFactory.getLogger(BranchDrain.class);
@@ -51,12 +41,11 @@ public final class BranchDrain extends PhasedLifecycle {
     private volatile boolean secondStepBegun;
 
     /**
-     * Creates the lifecycle bean of the first step.
+     * Creates the drain of one participant's branches.
      *
      * @param timeout how long each step waits for branches to be decided
      */
     public BranchDrain(BranchRegistry branches, Duration timeout) {
-        super(FIRST_PHASE);
         this.branches = branches;
         this.timeout = timeout;
     }
@@ -89,14 +78,12 @@ public final class BranchDrain extends PhasedLifecycle {
     }
 
     /** Accepts branches again after a stop. Spring's test context cache stops a context while others are in use. */
-    @Override
     public void start() {
         firstStepBegun = false;
         secondStepBegun = false;
-        super.start();
     }
 
-    @Override
+    /** Performs the first step. */
     public void stop() {
         firstStepBegun = true;
         Set<LiveBranch> existing = Set.copyOf(branches.all());
@@ -105,7 +92,19 @@ public final class BranchDrain extends PhasedLifecycle {
         // that exist now, but leaves later ones, and the rollback of all own branches, to the second step.
         await(() -> accepted.isEmpty() && noneIsBusy(ofReceivedCall.or(existing::contains)));
         abandon(ofReceivedCall);
-        super.stop();
+    }
+
+    /** Performs the second step. No coordinator can reach this instance any more, so its branches look their outcomes up. */
+    public void stopAfterRequests() {
+        secondStepBegun = true;
+        await(() -> noneIsBusy(LiveBranch::isOwn));
+        abandon(branch -> true);
+        long prepared = branches.countPrepared();
+        if (prepared > 0) {
+            LOG.warn(
+                    "Shutting down with {} branches in doubt. Their outcomes will be looked up at the next startup.",
+                    prepared);
+        }
     }
 
     private boolean noneIsBusy(Predicate<LiveBranch> selected) {
@@ -126,28 +125,5 @@ public final class BranchDrain extends PhasedLifecycle {
         branches.all().stream()
                 .filter(selected)
                 .forEach(branch -> branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN)));
-    }
-
-    /** The second step. No coordinator can reach this instance any more, so its branches look their outcomes up. */
-    public final class AfterRequests extends PhasedLifecycle {
-
-        public AfterRequests() {
-            super(LAST_PHASE);
-        }
-
-        @Override
-        public void stop() {
-            secondStepBegun = true;
-            await(() -> noneIsBusy(LiveBranch::isOwn));
-            abandon(branch -> true);
-            long prepared = branches.countPrepared();
-            if (prepared > 0) {
-                LOG.warn(
-                        "Shutting down with {} branches in doubt. Their outcomes will be looked up at the next"
-                                + " startup.",
-                        prepared);
-            }
-            super.stop();
-        }
     }
 }

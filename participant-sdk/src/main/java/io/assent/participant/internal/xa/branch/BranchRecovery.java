@@ -4,7 +4,6 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
@@ -21,10 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.DisposableBean;
 
 /**
  * Completes the branches that no coordinator's message completes. It repeats four tasks in the background:
@@ -36,7 +35,7 @@ import org.springframework.beans.factory.DisposableBean;
  *   <li>{@link OrphanedBranches} finds the branches whose transaction has ended without them, which are rolled back.
  * </ul>
  */
-public final class BranchRecovery extends PhasedLifecycle implements DisposableBean {
+public final class BranchRecovery {
 
     static final int MAX_LOOKUP_SIZE = 1000;
 
@@ -54,6 +53,7 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     private final CoordinatorClient coordinators;
     private final NoticeCounters notices;
     private final Duration scanInterval;
+    private final AtomicBoolean running = new AtomicBoolean();
 
     /** The branches with an unfinished task. Each has at most one, which bounds the queue by the number of branches. */
     private final Set<LiveBranch> busy = ConcurrentHashMap.newKeySet();
@@ -81,7 +81,6 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
             CoordinatorClient coordinators,
             NoticeCounters notices,
             Duration scanInterval) {
-        super(BranchDrain.LAST_PHASE - 1); // Recovery keeps running while the drain waits for outcomes.
         this.branches = branches;
         this.horizons = horizons;
         this.incarnations = incarnations;
@@ -100,12 +99,11 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
         start();
     }
 
-    @Override
+    /** Starts the periodic tasks, unless they are running. */
     public void start() {
-        if (isRunning()) {
+        if (running.getAndSet(true)) {
             return;
         }
-        super.start();
         RecoveryThreads started = new RecoveryThreads();
         threads = started;
         started.runOnce(incarnations::refresh);
@@ -296,18 +294,11 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     }
 
     /** Stops scheduling new rounds, and waits a limited time for running tasks without interrupting them. */
-    @Override
     public void stop() {
-        super.stop();
+        running.set(false);
         RecoveryThreads current = threads;
         if (current != null) {
             current.shutDown(SHUTDOWN_TIMEOUT);
         }
-    }
-
-    /** Recovery may begin before startup has finished, so it must also stop if startup fails. */
-    @Override
-    public void destroy() {
-        stop();
     }
 }

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * pending. That can happen just after another thread has found it. {@link #begin} and {@link #receive} then repeat the
  * lookup, which creates a new branch. This class is thread-safe.
  */
-public final class BranchRegistry implements AutoCloseable {
+public final class BranchRegistry {
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchRegistry.class);
 
@@ -296,7 +296,6 @@ public final class BranchRegistry implements AutoCloseable {
     }
 
     /** Stops accepting callbacks and waits for those that are running. */
-    @Override
     public void close() {
         callbacks.close();
     }

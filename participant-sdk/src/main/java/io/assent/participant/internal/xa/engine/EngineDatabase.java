@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The database of a participant's engine: its dialect, the participant's tables, and the pool for branches.
+ * The database of a {@link ParticipantEngine}: its dialect, the participant's tables, and the pool for branches.
  *
  * <p>A host sets it up in two steps. The constructor checks the database and creates the pool. {@link #open} then
  * creates or validates the tables, and returns the parts that an engine is built from.

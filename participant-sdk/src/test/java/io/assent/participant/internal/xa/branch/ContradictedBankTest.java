@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;
@@ -95,7 +96,7 @@ class ContradictedBankTest {
     @Test
     void initiatorThatWasToldCommittedReportsTheRollbackOfItsOwnBranch(CapturedOutput log) throws Exception {
         try (Bank bank = Bank.start(coordinator, folder, "assent.participant.lookup.after=200ms")) {
-            NoticeCounters notices = bank.bean(NoticeCounters.class);
+            NoticeCounters notices = bank.bean(ParticipantEngine.class).notices();
             TransactionId kept = initiate(bank);
             coordinator.stubOutcome(kept, Bank.ID, "COMMITTED");
             await().atMost(TIMEOUT).until(() -> bank.branches().find(kept).isEmpty());

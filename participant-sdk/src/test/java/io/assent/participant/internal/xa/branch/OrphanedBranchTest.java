@@ -4,6 +4,7 @@ import static io.assent.participant.internal.xa.branch.FakeCoordinator.abort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
@@ -56,7 +57,8 @@ class OrphanedBranchTest {
                 coordinator, folder, "assent.participant.lookup.after=1h", "assent.participant.lookup.longest=1h")) {
             TransactionId abandoned = coordinator.transaction();
             await().atMost(TIMEOUT)
-                    .until(() -> patient.bean(IncarnationTracker.class).isKnown(abandoned));
+                    .until(() ->
+                            patient.bean(ParticipantEngine.class).incarnations().isKnown(abandoned));
             Bank.Response response = patient.call(
                     abandoned,
                     () -> patient.work().branch(() -> patient.accounts().insert(account)),

@@ -5,6 +5,7 @@ import static io.assent.participant.internal.xa.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -71,7 +72,7 @@ class RecoveryTest {
         try (Bank bank = Bank.start(coordinator, folder, EARLY_LOOKUP)) {
             Member member = prepared(bank);
             coordinator.stubOutcome(transaction, Bank.ID, "EXPIRED");
-            NoticeCounters notices = bank.bean(NoticeCounters.class);
+            NoticeCounters notices = bank.bean(ParticipantEngine.class).notices();
             await().atMost(TIMEOUT).until(() -> notices.count(Notice.EXPIRED_IN_DOUBT) > 0);
             assertThat(bank.inDoubt()).isEqualTo(1);
             assertThat(coordinator

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.Gateway;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Member;
@@ -179,7 +180,8 @@ class SeveralInstancesTest {
                     }),
                     Thread::startVirtualThread);
             accepted.get(1, TimeUnit.MINUTES);
-            var drained = CompletableFuture.runAsync(leaving.bean(BranchDrain.class)::stop, Thread::startVirtualThread);
+            var drained = CompletableFuture.runAsync(
+                    leaving.bean(ParticipantEngine.class).drain()::stop, Thread::startVirtualThread);
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> leaving.call(coordinator.transaction(), () -> "probe", "Assent-Resend", "?1")
                                     .status()
@@ -200,7 +202,7 @@ class SeveralInstancesTest {
 
     @Test
     void instanceThatShutsDownStillInitiatesTransactions() throws Exception {
-        first.bean(BranchDrain.class).stop();
+        first.bean(ParticipantEngine.class).drain().stop();
 
         first.work()
                 .distributed(() -> first.work().required(() -> first.accounts().insert("own")));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
+import io.assent.participant.internal.xa.engine.ParticipantEngine;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
@@ -103,7 +104,7 @@ class UnexecutedCommitTest {
                     Bank.start(coordinator, folder, Application.class, url, "spring.jpa.hibernate.ddl-auto=none")) {
                 assertThat(coordinator.send(bank.endpoint(), commit(transaction, member)))
                         .isEmpty();
-                assertThat(bank.bean(NoticeCounters.class).count(Notice.COMMIT_WITHOUT_FACTS))
+                assertThat(bank.bean(ParticipantEngine.class).notices().count(Notice.COMMIT_WITHOUT_FACTS))
                         .isZero();
                 assertThat(accounts(bank)).isZero();
 
