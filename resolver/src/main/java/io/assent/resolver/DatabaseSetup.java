@@ -1,46 +1,55 @@
 package io.assent.resolver;
 
-import io.assent.participant.CoordinatorClient;
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.autoconfigure.ParticipantProperties;
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.dialect.DialectSelector;
 import io.assent.participant.internal.jdbc.sql.Sql;
-import io.assent.participant.internal.xa.ParticipantDatabase;
-import io.assent.participant.internal.xa.branch.WaitSource;
+import io.assent.participant.internal.xa.engine.EngineDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import javax.sql.DataSource;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 
-/** Checks the database before the SDK uses it, and adapts it to clients once the SDK has created its tables. */
-final class DatabaseSetup implements BeanPostProcessor {
+/** Checks the database before the engine uses it, and prepares it for clients once the engine has created its tables. */
+final class DatabaseSetup {
 
     // Error codes of MySQL and MariaDB, which share one SQL state.
     private static final int DATABASE_ACCESS_DENIED = 1044;
     private static final int UNKNOWN_DATABASE = 1049;
 
-    private final BeanFactory beans;
+    private DatabaseSetup() {}
 
-    DatabaseSetup(BeanFactory beans) {
-        this.beans = beans;
+    /** Refuses a server that cannot be reached, or on which the resolver could not complete a client's branch. */
+    static void checkServer(DataSource dataSource) {
+        try (Connection connection = dataSource.getConnection()) {
+            ClientDialect.of(DialectSelector.of(connection), "").checkServer(connection);
+        } catch (SQLException e) {
+            throw refusal(e);
+        }
     }
 
-    @Override
-    public Object postProcessAfterInitialization(Object bean, String name) {
-        try {
-            if (bean instanceof DataSource dataSource) {
-                try (Connection connection = dataSource.getConnection()) {
-                    ClientDialect.of(DialectSelector.of(connection), "").checkServer(connection);
-                }
-            }
-            return bean instanceof ParticipantDatabase.Opened database ? adapt(database) : bean;
+    /**
+     * Claims the database for this participant's clients, and installs their routines.
+     *
+     * @param durable whether the routines may accept new branches
+     */
+    static void prepareForClients(
+            DataSource dataSource, EngineDatabase.Opened database, Schema schema, boolean durable) {
+        Dialect dialect = database.tables().dialect();
+        String prefix = database.tables().traits().tablePrefix();
+        ClientDialect clients = ClientDialect.of(dialect, prefix);
+        try (Connection connection = dataSource.getConnection()) {
+            clients.claim(connection);
+            recordDurability(connection, dialect, prefix, durable);
+            new RoutineInstaller(dataSource, dialect, clients, schema, database.resource()).provide(connection);
         } catch (SQLException e) {
-            throw new StartupRefusedException("The resolver cannot use the database: " + e.getMessage(), remedyFor(e));
+            throw refusal(e);
         }
+    }
+
+    private static StartupRefusedException refusal(SQLException failure) {
+        return new StartupRefusedException(
+                "The resolver cannot use the database: " + failure.getMessage(), remedyFor(failure));
     }
 
     private static String remedyFor(SQLException failure) {
@@ -58,39 +67,6 @@ final class DatabaseSetup implements BeanPostProcessor {
         }
         return "Check that the server is running, and that spring.datasource.url, spring.datasource.username"
                 + " and spring.datasource.password are those of the service.";
-    }
-
-    private ParticipantDatabase.Opened adapt(ParticipantDatabase.Opened database) throws SQLException {
-        DataSource dataSource = beans.getBean(DataSource.class);
-        try (Connection connection = dataSource.getConnection()) {
-            Dialect dialect = DialectSelector.of(connection);
-            String prefix = database.sql().tablePrefix();
-            ClientDialect clients = ClientDialect.of(dialect, prefix);
-            ParticipantProperties properties = beans.getBean(ParticipantProperties.class);
-            clients.claim(connection);
-            recordDurability(
-                    connection,
-                    dialect,
-                    prefix,
-                    !beans.getBean(ParticipantDatabase.class).engineDatabase().refusesBranches());
-            new RoutineInstaller(dataSource, dialect, clients, properties.schema(), database.resource())
-                    .provide(connection);
-            WaitSource waits = properties.pollLockWaits()
-                    ? new ClientWaits(
-                            dataSource,
-                            dialect,
-                            DatabaseTraits.of(dialect, connection).withTablePrefix(prefix),
-                            database.resource(),
-                            beans.getBean(CoordinatorClient.class))
-                    : List::of;
-            return new ParticipantDatabase.Opened(
-                    new ClientResource(database.resource()),
-                    database.ledger(),
-                    database.access(),
-                    database.tables(),
-                    waits,
-                    database.sql());
-        }
     }
 
     /**

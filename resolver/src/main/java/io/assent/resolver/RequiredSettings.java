@@ -9,7 +9,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Rejects a configuration with which the SDK would stay inactive, or would not serve exactly one database. */
+/** Rejects a configuration with which the resolver would not serve exactly one database. */
 final class RequiredSettings implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     @Override

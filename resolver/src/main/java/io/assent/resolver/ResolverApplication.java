@@ -1,35 +1,29 @@
 package io.assent.resolver;
 
-import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.InitiatorProperties;
 import io.assent.participant.autoconfigure.ParticipantProperties;
-import io.assent.participant.internal.xa.ParticipantDatabase;
-import io.assent.participant.internal.xa.branch.CommitGate;
-import io.assent.participant.internal.xa.store.TransactionKeyTable;
+import io.assent.participant.autoconfigure.StandaloneEngineConfiguration;
+import io.assent.participant.internal.xa.engine.EngineDatabase;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointProperties;
-import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.web.servlet.handler.MappedInterceptor;
 
 /**
  * Serves the participant endpoint for one database whose branches are prepared by other processes.
  *
- * <p>The SDK provides the endpoint, authentication, recovery, horizons and metrics. The resolver adds the SQL routines
- * that guard a client's branch, and derives votes and waits from the database. It keeps no state of its own, so any
- * number of instances can serve one database.
+ * <p>The SDK's engine provides the endpoint, authentication, recovery, horizons and metrics. The resolver adds the SQL
+ * routines that guard a client's branch, and derives votes and waits from the database. It keeps no state of its own,
+ * so any number of instances can serve one database.
  */
-@SpringBootApplication(proxyBeanMethods = false)
+@SpringBootConfiguration(proxyBeanMethods = false)
+@Import({ResolverEngine.class, StandaloneEngineConfiguration.class, BootAutoConfigurations.class})
 public final class ResolverApplication {
-
-    private static final Logger LOG = LoggerFactory.getLogger(ResolverApplication.class);
 
     private ResolverApplication() {}
 
@@ -46,29 +40,9 @@ public final class ResolverApplication {
     }
 
     @Bean
-    static DatabaseSetup databaseSetup(BeanFactory beans) {
-        return new DatabaseSetup(beans);
-    }
-
-    @Bean
     static SchemaHealth schemaHealthIndicator(
-            DataSource dataSource, ParticipantProperties properties, ParticipantDatabase.Opened database) {
-        return new SchemaHealth(dataSource, properties.schema(), database.sql());
-    }
-
-    /** Provides the table of the clients' idempotency keys. A service that uses no keys can do without it. */
-    @Bean
-    static SmartInitializingSingleton clientKeys(TransactionKeyTable keys) {
-        return () -> {
-            try {
-                keys.setUp();
-            } catch (StartupRefusedException e) {
-                LOG.warn(
-                        "Clients cannot use idempotency keys. {} {} Then restart the resolver.",
-                        e.getMessage(),
-                        e.action());
-            }
-        };
+            DataSource dataSource, ParticipantProperties properties, EngineDatabase.Opened database) {
+        return new SchemaHealth(dataSource, properties.schema(), database.tables());
     }
 
     /** Leaves only the health endpoint open, because an orchestrator probes it without credentials. */
@@ -78,11 +52,5 @@ public final class ResolverApplication {
                 new String[] {actuator.getBasePath() + "/**"},
                 new String[] {actuator.getBasePath() + "/health/**"},
                 ActuatorAccess.of(properties.security()));
-    }
-
-    /** Clients have no actions. Without this bean, the SDK would look for their table before each commit. */
-    @Bean
-    static CommitGate assentCommitGate() {
-        return CommitGate.OPEN;
     }
 }

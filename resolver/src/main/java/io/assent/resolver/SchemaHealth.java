@@ -1,8 +1,8 @@
 package io.assent.resolver;
 
 import io.assent.participant.internal.jdbc.Schema;
-import io.assent.participant.internal.jdbc.SqlAccess;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.xa.store.ParticipantTables;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -27,10 +27,10 @@ final class SchemaHealth implements HealthIndicator {
     private final String tablePrefix;
     private final ClientDialect clients;
 
-    SchemaHealth(DataSource dataSource, Schema schema, SqlAccess tables) {
+    SchemaHealth(DataSource dataSource, Schema schema, ParticipantTables tables) {
         this.dataSource = dataSource;
         this.schema = schema;
-        this.tablePrefix = tables.tablePrefix();
+        this.tablePrefix = tables.traits().tablePrefix();
         this.clients = ClientDialect.of(tables.dialect(), tablePrefix);
     }
 

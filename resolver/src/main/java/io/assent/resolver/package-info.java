@@ -1,4 +1,4 @@
-/** The resolver, which runs the participant SDK for branches that thin clients have prepared. */
+/** The resolver, which runs the participant's engine for branches that thin clients have prepared. */
 @NullMarked
 package io.assent.resolver;
 
