@@ -60,8 +60,82 @@ class ArchitectureTest {
                     ROOT + ".internal.call", ROOT + ".internal.propagation", ROOT + ".internal.transaction", STATE)
             .or(nameMatching(".*\\.saga\\.(ReceivedSaga|SagaCall|CallResponse|SagaWork|TrackedCall)(\\$.*)?"));
 
+    /** The participant's engine, which the auto-configuration and the resolver both assemble. */
+    private static final String[] ENGINE = {
+        ROOT + ".internal.xa.engine",
+        BRANCH,
+        ROOT + ".internal.xa.store",
+        ROOT + ".internal.xa.resource",
+        ROOT + ".internal.xa.http",
+        RESOURCE
+    };
+
+    /** The packages for connections, SQL and the coordinators' protocol on which the engine is built. */
+    private static final String[] BELOW_ENGINE = {
+        ROOT + ".internal.jdbc.dialect..",
+        ROOT + ".internal.jdbc.pool",
+        ROOT + ".internal.jdbc.sql",
+        HTTP + ".coordinator",
+        HTTP + ".endpoint"
+    };
+
     @ArchTest
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
+
+    /** The named types lie in packages that also serve the integration, but they need no container themselves. */
+    @ArchTest
+    static final ArchRule ENGINE_DOES_NOT_DEPEND_ON_THE_INTEGRATION = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAnyPackage(ENGINE))
+            .should()
+            .dependOnClassesThat(resideInAPackage(ROOT + "..")
+                    .and(not(resideInAnyPackage(ENGINE)))
+                    .and(not(resideInAnyPackage(BELOW_ENGINE)))
+                    .and(not(resideInAnyPackage(ROOT, ROOT + ".facts")))
+                    .and(not(named("Schema", "LocalTransactions", "IsolationControl")))
+                    .and(not(named("BaseUrls", "ClientSecurity", "ProblemResponse", "WireJson")))
+                    .and(not(named("BranchMember", "KeyTable", "CompletionCallbacks", "ThrowingCall")))
+                    .and(not(named("BackgroundThreads", "Interrupts", "Throttle", "FailureText", "WarnOnce"))))
+            .because("the resolver runs the engine without the Spring integration");
+
+    /**
+     * The engine uses Spring only as a library: its utilities, its HTTP client, and its exceptions for data access and
+     * SQL scripts. Three types of Spring's transaction API are values that pass through it. A unit of work hands in its
+     * {@code Isolation} and its {@code TransactionSynchronization} callbacks, and a branch that cannot restart throws
+     * {@code CannotCreateTransactionException} to the application.
+     */
+    @ArchTest
+    static final ArchRule ENGINE_USES_SPRING_ONLY_AS_A_LIBRARY = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAnyPackage(ENGINE))
+            .should()
+            .dependOnClassesThat(resideInAPackage("org.springframework..")
+                    .and(not(resideInAnyPackage(
+                            "org.springframework.core",
+                            "org.springframework.util..",
+                            "org.springframework.http..",
+                            "org.springframework.dao",
+                            "org.springframework.jdbc.datasource.init")))
+                    .and(not(named("Isolation", "TransactionSynchronization", "CannotCreateTransactionException"))))
+            .because("the engine needs no application context, no beans and no transaction manager");
+
+    @ArchTest
+    static final ArchRule PACKAGES_BELOW_THE_ENGINE_NEED_NO_APPLICATION_CONTEXT = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAnyPackage(BELOW_ENGINE))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(
+                    "org.springframework.context..",
+                    "org.springframework.beans.factory..",
+                    ROOT + ".internal.xa.spring",
+                    ROOT + ".internal.xa.connection"))
+            .because("the engine would need the Spring integration through them");
+
+    /** Matches the top-level types with these simple names, and the types that they contain. */
+    private static DescribedPredicate<JavaClass> named(String... names) {
+        String pattern = ".*\\.(" + String.join("|", names) + ")(\\$.*)?";
+        return describe(String.join(", ", names), type -> type.getName().matches(pattern));
+    }
 
     @ArchTest
     static final ArchRule API_DOES_NOT_DEPEND_ON_IMPLEMENTATION =

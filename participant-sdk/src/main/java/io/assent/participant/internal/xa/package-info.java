@@ -1,4 +1,8 @@
-/** Internal: the participant of distributed transactions. This package assembles one of its databases. */
+/**
+ * Internal: the participant of distributed transactions. Its subpackages form the <i>engine</i>, which {@code engine}
+ * describes and assembles, and the Spring integration above it. This package connects the engine's database to an
+ * application's data source.
+ */
 @NullMarked
 package io.assent.participant.internal.xa;
 

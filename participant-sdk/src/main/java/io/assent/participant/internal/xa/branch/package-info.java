@@ -3,6 +3,8 @@
  * protocol module. It knows neither SQL nor HTTP: it reaches the database through {@code ResourceBranch} and {@code
  * Ledger}, which the packages {@code resource} and {@code store} implement.
  *
+ * <p>The package {@code engine} assembles these classes, and starts and stops their threads.
+ *
  * <p>Each participant has one {@link BranchRegistry}, with a {@link LiveBranch} for each transaction that concerns this
  * instance at the moment. Start reading at {@code LiveBranch.perform}. Its events have three sources:
  *
