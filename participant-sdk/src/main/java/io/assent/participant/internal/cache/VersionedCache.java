@@ -49,12 +49,12 @@ final class VersionedCache implements Cache {
     };
 
     /**
-     * The results of the cached methods that this thread's current loader has called, or null outside a loader.
+     * The results of the cached methods that this thread's current loader has called. Unbound outside a loader.
      *
      * <p>Those nested calls bypass the caches, because a transaction's invalidations are applied in any order. The
      * loader could otherwise rebuild an invalidated value from a cached value whose invalidation is still pending.
      */
-    private static final ThreadLocal<@Nullable Map<Object, @Nullable Object>> NESTED_LOADS = new ThreadLocal<>();
+    private static final ScopedValue<Map<Object, @Nullable Object>> NESTED_LOADS = ScopedValue.newInstance();
 
     /** Connects the cache to the caller's distributed transaction and tenant. */
     interface Invalidations {
@@ -129,8 +129,7 @@ final class VersionedCache implements Cache {
         if (!mayFill()) {
             return getWithoutFilling(key, loader);
         }
-        Map<Object, @Nullable Object> nestedResults = NESTED_LOADS.get();
-        return nestedResults == null ? getOrFill(key, loader) : getNested(key, loader, nestedResults);
+        return isInsideLoader() ? getNested(key, loader, NESTED_LOADS.get()) : getOrFill(key, loader);
     }
 
     /**
@@ -142,7 +141,7 @@ final class VersionedCache implements Cache {
     }
 
     private static boolean isInsideLoader() {
-        return NESTED_LOADS.get() != null;
+        return NESTED_LOADS.isBound();
     }
 
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
@@ -161,14 +160,9 @@ final class VersionedCache implements Cache {
         AtomicBoolean loadedNull = new AtomicBoolean();
         try {
             return valuesProvider.load(values, valueKey, () -> {
-                NESTED_LOADS.set(new HashMap<>());
-                try {
-                    T value = loader.call();
-                    loadedNull.set(value == null);
-                    return value;
-                } finally {
-                    NESTED_LOADS.remove();
-                }
+                T value = ScopedValue.where(NESTED_LOADS, new HashMap<>()).call(loader::call);
+                loadedNull.set(value == null);
+                return value;
             });
         } catch (IllegalArgumentException | ValueRetrievalException e) {
             // A cache that does not allow null values throws when the loader returns null. The application cannot

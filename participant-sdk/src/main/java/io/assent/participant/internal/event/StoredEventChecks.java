@@ -35,11 +35,11 @@ public final class StoredEventChecks implements MethodInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(StoredEventChecks.class);
 
     /**
-     * Set while {@link #readable} deserializes the events, and makes {@link #afterDeserialize} check each one for
+     * Bound while {@link #readable} deserializes the events, and makes {@link #afterDeserialize} check each one for
      * renamed properties. The check runs in the advice on the serializer, because only the serializer sees the stored
      * text.
      */
-    private static final ThreadLocal<@Nullable Boolean> CHECKING = new ThreadLocal<>();
+    private static final ScopedValue<Boolean> CHECKING = ScopedValue.newInstance();
 
     private final Throttle errors = new Throttle(Duration.ofMinutes(1));
 
@@ -65,10 +65,10 @@ public final class StoredEventChecks implements MethodInterceptor {
 
     /**
      * Fails if a property of the stored JSON object seems to have been renamed, so that the deserialized event lacks
-     * the property's value. This applies only while {@link #CHECKING} is set.
+     * the property's value. This applies only while {@link #CHECKING} is bound.
      */
     private static void afterDeserialize(EventSerializer serializer, @Nullable Object stored, @Nullable Object event) {
-        if (CHECKING.get() != null && event != null && stored instanceof String json && json.startsWith("{")) {
+        if (CHECKING.isBound() && event != null && stored instanceof String json && json.startsWith("{")) {
             RenamedProperties.requireNone(
                     JsonMapper.shared().readTree(json),
                     JsonMapper.shared().readTree(serializer.serialize(event).toString()));
@@ -110,19 +110,14 @@ public final class StoredEventChecks implements MethodInterceptor {
     private List<Object> readable(List<?> publications) {
         List<Object> readable = new ArrayList<>();
         RuntimeException failure = null;
-        CHECKING.set(true);
-        try {
-            for (Object publication : publications) {
-                try {
-                    // This deserializes the event, and throws if the event cannot be read in full.
-                    Object _ = ((TargetEventPublication) publication).getEvent();
-                    readable.add(publication);
-                } catch (RuntimeException e) {
-                    failure = e;
-                }
+        for (Object publication : publications) {
+            try {
+                // This deserializes the event, and throws if the event cannot be read in full.
+                ScopedValue.where(CHECKING, true).run(((TargetEventPublication) publication)::getEvent);
+                readable.add(publication);
+            } catch (RuntimeException e) {
+                failure = e;
             }
-        } finally {
-            CHECKING.remove();
         }
         if (failure != null && errors.tryAcquire()) {
             LOG.error(
