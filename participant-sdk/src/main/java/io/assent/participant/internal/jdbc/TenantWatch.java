@@ -26,6 +26,9 @@ public final class TenantWatch {
     private boolean schema;
     private boolean roleOrParameter;
 
+    /** The last statement, which a batch repeats for each row. */
+    private String examined = "";
+
     /** Returns the watch of a connection. That of a connection which the SDK does not intercept has seen nothing. */
     public static TenantWatch of(Connection connection) throws SQLException {
         return connection.isWrapperFor(TenantWatch.class) ? connection.unwrap(TenantWatch.class) : new TenantWatch();
@@ -38,6 +41,10 @@ public final class TenantWatch {
 
     /** Examines a statement. An ordinary one costs no more than a search for one word. */
     public void onStatement(String sql) {
+        if (sql.equals(examined)) {
+            return;
+        }
+        examined = sql;
         String text = sql.stripLeading();
         if (text.regionMatches(true, 0, "SET", 0, 3)
                 || text.regionMatches(true, 0, "USE", 0, 3)
