@@ -134,6 +134,11 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <groupId>org.springframework.grpc</groupId>
+            <artifactId>spring-grpc-core</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>io.github.openfeign</groupId>
             <artifactId>feign-core</artifactId>
             <version>${feign.version}</version>
@@ -299,6 +304,11 @@
                 <dependency>
                     <groupId>io.micrometer</groupId>
                     <artifactId>micrometer-tracing-bridge-brave</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.grpc</groupId>
+                    <artifactId>grpc-stub</artifactId>
                     <scope>test</scope>
                 </dependency>
                 <dependency>

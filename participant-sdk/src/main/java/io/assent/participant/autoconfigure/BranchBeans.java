@@ -86,10 +86,13 @@ final class BranchBeans extends ParticipantBeanRegistrar {
         EndpointUrl url = participant.shared(EndpointUrl.class);
         URI fallback = participant.properties().fallbackUrl();
         String suffix = participant.endpointSuffix();
+        InstanceAddress address =
+                participant.beanFactory().getBeanProvider(InstanceAddress.class).getIfAvailable(() -> _ -> null);
         return new ParticipantIdentity(
                 participant.id(),
                 () -> url.get() + suffix,
                 fallback == null ? null : EndpointUrl.forBaseUrl(fallback) + suffix,
+                () -> address.at(url.get()),
                 allowsOnePhaseCommit(participant));
     }
 

@@ -16,6 +16,9 @@ import org.springframework.http.HttpHeaders;
  * }
  * }
  *
+ * <p>Declarative clients use {@link OptionalExchange} or {@link OptionalFeignCall}, and gRPC stubs use
+ * {@code GrpcCallOptions}.
+ *
  * <p>The call's actions are cancelled, and its callbacks see a rollback. The work stays only if the called method
  * declares {@code noRollbackFor} for its exception, which for a checked exception must be on {@code @Branch}. A call
  * that succeeds is an ordinary part of the transaction, and the mark has no effect outside a transaction.

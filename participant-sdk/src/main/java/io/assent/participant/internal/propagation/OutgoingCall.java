@@ -69,6 +69,16 @@ public sealed class OutgoingCall implements AutoCloseable permits TransactionCal
         return Duration.ZERO;
     }
 
+    /** Returns whether a transaction or saga depends on the result of this call. */
+    public boolean takesPart() {
+        return false;
+    }
+
+    /** Returns the time after which a response is of no use, or null if there is no such limit. */
+    public @Nullable Duration timeLeft() {
+        return null;
+    }
+
     /** Makes a rejection of this call abort the transaction that its sender has lost. */
     OutgoingCall reportingTo(@Nullable LostTransaction transaction) {
         lost = transaction;

@@ -197,8 +197,7 @@ final class Resend {
     }
 
     private boolean holdsKnownBranch(String origin) {
-        return ContextState.of(context).live().stream()
-                .anyMatch(branch -> (branch.endpoint() + "/").startsWith(origin + "/"));
+        return ContextState.of(context).live().stream().anyMatch(branch -> branch.isAt(origin));
     }
 
     /** Returns whether the response proves that its sender has received all credentials. True if the call has none. */

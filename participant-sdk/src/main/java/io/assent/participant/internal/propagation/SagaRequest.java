@@ -29,6 +29,11 @@ public final class SagaRequest extends OutgoingCall {
         this.saga = saga;
     }
 
+    @Override
+    public boolean takesPart() {
+        return request.mayWrite();
+    }
+
     /**
      * Creates the saga's call, and adds its headers. If a connector or a later filter writes the request again, that is
      * a retry, which ends the previous call.

@@ -124,6 +124,16 @@ final class TransactionCall extends OutgoingCall {
         return resend.pause();
     }
 
+    @Override
+    public boolean takesPart() {
+        return true;
+    }
+
+    @Override
+    public Duration timeLeft() {
+        return context.timeLeft();
+    }
+
     /** Adds the transaction's headers, and begins the transaction if necessary. */
     @Override
     public void beforeSend(CallHeaders.Writable headers) {

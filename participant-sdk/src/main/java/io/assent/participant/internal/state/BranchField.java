@@ -115,6 +115,7 @@ public final class BranchField {
         Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
         parameters.put("endpoint", member.endpoint());
         parameters.put("fallback", member.fallbackEndpoint());
+        parameters.put("address", branch.address());
         parameters.put("protocols", member.protocols().equals(Member.DEFAULT_PROTOCOLS) ? null : protocols);
         parameters.put("token", member.token());
         parameters.put("calls", member.calls());
@@ -229,6 +230,7 @@ public final class BranchField {
         Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
         parameters.put("token", branch.token());
         parameters.put("endpoint", branch.endpoint());
+        parameters.put("address", branch.address());
         return itemOf(branch.participant(), parameters);
     }
 

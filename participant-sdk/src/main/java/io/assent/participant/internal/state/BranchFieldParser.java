@@ -90,7 +90,8 @@ final class BranchFieldParser {
             String participant = participantId(element);
             String token = string(element.params(), "token");
             if (token != null) {
-                branches.add(new LiveMember(participant, token, string(element.params(), "endpoint")));
+                branches.add(new LiveMember(
+                        participant, token, string(element.params(), "endpoint"), string(element.params(), "address")));
             }
         }
         return branches;
@@ -165,7 +166,7 @@ final class BranchFieldParser {
                 integerAtLeast(parameters, "calls", 0),
                 vote(parameters.get("vote")));
         Integer seen = integerAtLeast(parameters, "seen", 1);
-        return new BranchMember(member, seen == null ? 1 : seen);
+        return new BranchMember(member, seen == null ? 1 : seen, string(parameters, "address"));
     }
 
     /** Returns a parameter's value, or null if it is absent. {@code typeName} names the type in the error message. */

@@ -11,13 +11,21 @@ import org.jspecify.annotations.Nullable;
  *     cast after those calls
  * @param seen the number of responses naming the participant that this entry represents (rule L8), at least 1. If the
  *     service works in its own branch without a call, each unit of work counts as a response
+ * @param address where the instance that holds the branch accepts calls by another transport than that of its endpoint,
+ *     or null
  */
-public record BranchMember(Member member, int seen) {
+public record BranchMember(
+        Member member, int seen, @Nullable String address) {
 
     public BranchMember {
         if (seen < 1) {
             throw new IllegalArgumentException("seen must be at least 1, but is " + seen);
         }
+    }
+
+    /** Creates an entry without an address. */
+    public BranchMember(Member member, int seen) {
+        this(member, seen, null);
     }
 
     /** Creates an entry that represents a single response. */
@@ -32,11 +40,11 @@ public record BranchMember(Member member, int seen) {
 
     /** Returns a copy with the given number of responses. */
     public BranchMember withSeen(int newSeen) {
-        return new BranchMember(member, newSeen);
+        return new BranchMember(member, newSeen, address);
     }
 
     /** Returns a copy with the given vote. */
     public BranchMember withVote(@Nullable Vote vote) {
-        return new BranchMember(member.withVote(vote), seen);
+        return new BranchMember(member.withVote(vote), seen, address);
     }
 }

@@ -71,7 +71,7 @@ final class ContextBranches {
                 live.put(
                         member.participant(),
                         new LiveMember(
-                                member.participant(), token, member.member().endpoint()));
+                                member.participant(), token, member.member().endpoint(), member.address()));
             }
         }
     }

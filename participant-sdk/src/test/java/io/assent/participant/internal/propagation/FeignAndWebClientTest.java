@@ -14,6 +14,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.autoconfigure.InitiatorAutoConfiguration;
 import io.assent.participant.autoconfigure.InitiatorHttpClientsAutoConfiguration;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.participant.initiator.OptionalFeignCall;
 import io.assent.participant.internal.http.Gateway;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
@@ -223,6 +224,27 @@ class FeignAndWebClientTest extends InitiatorFixture {
     interface Receipts {
         @RequestLine("POST /take")
         String take();
+
+        @OptionalFeignCall
+        @RequestLine("POST /take")
+        String takeIfAvailable();
+    }
+
+    @Test
+    void onlyTheAnnotatedMethodOfAFeignClientMakesAnOptionalCall() {
+        HttpPropagator propagator = new HttpPropagator(
+                new Propagator(client.coordinators(), () -> true, null, _ -> false, () -> true), false);
+        Receipts receipts =
+                Feign.builder().addCapability(new FeignPropagation(propagator)).target(Receipts.class, bankA.url());
+
+        template.execute(_ -> receipts.takeIfAvailable() + receipts.take());
+
+        assertThat(bankA.calls())
+                .extracting(call -> call.getHeader("Assent-Optional"))
+                .containsExactly("?1", null);
+        assertThat(bankA.calls())
+                .extracting(call -> call.getHeader("Assent-Undo"))
+                .containsExactly("?1", null);
     }
 
     /** Runs the test with a call that reads the body, and whose client adds credentials. */

@@ -8,6 +8,8 @@ import feign.InvocationHandlerFactory.MethodHandler;
 import feign.Request;
 import feign.RequestTemplate;
 import feign.Response;
+import io.assent.participant.initiator.OptionalCall;
+import io.assent.participant.initiator.OptionalFeignCall;
 import io.assent.participant.internal.propagation.Caller;
 import io.assent.participant.internal.propagation.OutgoingCall;
 import io.assent.participant.internal.propagation.OutgoingCall.ErrorHandling;
@@ -109,6 +111,14 @@ public record FeignPropagation(HttpPropagator propagator) implements Capability,
                 : template.methodMetadata().template().path();
     }
 
+    private static boolean isOptional(Request request) {
+        RequestTemplate template = request.requestTemplate();
+        return template != null
+                && template.methodMetadata() != null
+                && template.methodMetadata().method() != null
+                && template.methodMetadata().method().isAnnotationPresent(OptionalFeignCall.class);
+    }
+
     /** Sends the request, and resends it for as long as the {@link OutgoingCall} asks for that. */
     private static Response send(
             HttpCall call, Client client, Client withoutBalancer, Request original, Request.Options options)
@@ -127,6 +137,9 @@ public record FeignPropagation(HttpPropagator propagator) implements Capability,
             HttpCall call, Client client, Client withoutBalancer, Request original, Request.Options options)
             throws IOException {
         HttpHeaders headers = headersOf(original.headers());
+        if (isOptional(original)) {
+            OptionalCall.mark(headers);
+        }
         call.beforeSend(headers, original.body());
         boolean rerouted = !call.uri().equals(call.originalUri());
         Request request = copy(original, rerouted ? call.uri().toString() : original.url(), headers);

@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param participant the participant id
  * @param endpoint supplies the URL to which coordinators send messages; throws while the URL is not yet known
  * @param fallbackEndpoint the URL that coordinators may use if this instance is gone, or null
+ * @param address supplies the {@linkplain BranchMember#address other address} of this instance, or null
  * @param onePhase whether a branch that has written its row can prove a one-phase commit
  */
 public record ParticipantIdentity(
         String participant,
         Supplier<String> endpoint,
         @Nullable String fallbackEndpoint,
+        Supplier<@Nullable String> address,
         boolean onePhase) {
 
     /** The protocols that this participant supports, which is all of them. */
@@ -37,7 +39,7 @@ public record ParticipantIdentity(
                 work.token(),
                 work.calls(),
                 vote);
-        return new BranchMember(member, seen);
+        return new BranchMember(member, seen, address.get());
     }
 
     /** Returns a member with a NO vote, which aborts the transaction although it has no live branch here. */
