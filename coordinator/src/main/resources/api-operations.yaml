@@ -651,6 +651,24 @@ POST /v1/transactions/{id}/heuristics:
     expired: The cluster does not have the transaction's group.
     overloaded: A queue is full.
 
+POST /v1/transactions/{id}/late-commits:
+  operationId: reportLateCommit
+  tags: [participants]
+  summary: Report a late commit
+  description: >-
+    Reports a branch that has committed after a lookup, after a peer's reply, by itself, or after a long time in doubt.
+    If an operator has resolved the branch, its work may have been applied twice, and the leader stores the heuristic
+    outcome `COMMIT`. Otherwise nothing changes. The request is safe to retry.
+  parameters:
+    - {name: participant, in: query, required: true, description: The participant ID of the branch}
+  responses:
+    "204":
+      description: The leader has checked the branch.
+  x-problems:
+    invalid-request: The parameter is missing or invalid.
+    expired: The cluster does not have the transaction's group.
+    overloaded: A queue is full.
+
 POST /v1/acceptor/votes:
   operationId: bringVotes
   tags: [acceptors]

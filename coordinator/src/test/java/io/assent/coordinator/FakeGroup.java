@@ -329,6 +329,13 @@ final class FakeGroup implements Group {
     }
 
     @Override
+    public CompletableFuture<LeaderResponse> reportLateCommit(TransactionId id, String participant) {
+        requests.add(new Request("late commit", id, participant, null));
+        return CompletableFuture.completedFuture(
+                new LeaderResponse.Barrier(appliedIndex(), leadership().term()));
+    }
+
+    @Override
     public CompletableFuture<LeaderResponse> write(LogRecord.RowsChanged record, long term, boolean newWork) {
         state().apply(record, term);
         return CompletableFuture.completedFuture(new LeaderResponse.Barrier(appliedIndex(), term));

@@ -1,5 +1,10 @@
 package io.assent.coordinator;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.List;
+import io.assent.protocol.Vote;
+import io.assent.protocol.Member;
 import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static com.github.tomakehurst.wiremock.client.WireMock.absent;
 import static com.github.tomakehurst.wiremock.client.WireMock.any;
@@ -248,6 +253,28 @@ class ForwardingTest {
         OTHER.verify(postRequestedFor(urlEqualTo("/v1/outcomes/lookup"))
                 .withHeader("Assent-Forwarded", equalTo("1"))
                 .withRequestBody(equalTo("{\"branches\":[{\"transaction\":\"" + id + "\",\"branch\":\"a\"}]}")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, EXPIRED, EXPIRED", "200, PENDING, COMMITTED", "503, EXPIRED, COMMITTED"})
+    void lookupOfAnUnacknowledgedCommitPrefersTheLeadersOutcome_L17(int status, String atLeader, String expected) {
+        Member member = Member.of("a", "http://127.0.0.1:1").withVote(Vote.YES);
+        group.apply(new LogRecord.Decided(id, List.of(member), 1), FakeGroup.TERM);
+        String answer = "{\"outcomes\":[{\"transaction\":\"%s\",\"branch\":\"a\",\"outcome\":\"%s\"}],\"horizons\":[]}";
+        OTHER.stubFor(post("/v1/outcomes/lookup")
+                .willReturn(okJson(answer.formatted(id, atLeader)).withStatus(status)));
+
+        Api.Reply reply = send("/v1/outcomes/lookup", "{'branches':[{'transaction':'" + id + "','branch':'a'}]}");
+
+        assertThat(reply.expect(200).text("/outcomes/0/outcome")).isEqualTo(expected);
+    }
+
+    @Test
+    void searchExplainsThatANodeHasRejectedAFilter() {
+        OTHER.stubFor(get(anyUrl()).willReturn(problem(400)));
+
+        assertThat(send("/v1/transactions?id=abcd", "GET").expect(200).text("/missing/0/reason"))
+                .contains("its release lacks a filter");
     }
 
     @Test

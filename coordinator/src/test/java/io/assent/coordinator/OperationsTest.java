@@ -155,6 +155,7 @@ class OperationsTest {
                         "/v1/transactions/{id}/abort",
                         "/v1/transactions/{id}/resolution",
                         "/v1/transactions/{id}/heuristics",
+                        "/v1/transactions/{id}/late-commits",
                         "/v1/sagas",
                         "/v1/sagas/{id}",
                         "/v1/sagas/{id}/cancel",

@@ -207,6 +207,16 @@ class ParticipantRightsTest {
     }
 
     @Test
+    void reportingALateCommitNeedsTheOwnParticipant() {
+        String path = "/v1/transactions/" + id + "/late-commits?participant=";
+        post(path + "bank-b", "").expect(204);
+        assertForbidden(post(path + "shop", "").expect(ProblemType.FORBIDDEN), "\"shop\"");
+        post(path, "").expect(ProblemType.INVALID_REQUEST);
+
+        assertThat(group.requests()).containsExactly(new FakeGroup.Request("late commit", id, "bank-b", null));
+    }
+
+    @Test
     void acknowledgementForAnotherParticipantIsIgnored() {
         String own = "{'transaction':'" + id + "','participant':'bank-b'}";
 

@@ -108,6 +108,7 @@ class RouteAccessTest {
             Map.entry("POST /v1/actions", "PARTICIPANT"),
             Map.entry("POST /v1/resumptions", "PARTICIPANT"),
             Map.entry("POST /v1/transactions/{id}/heuristics", "PARTICIPANT"),
+            Map.entry("POST /v1/transactions/{id}/late-commits", "PARTICIPANT"),
             Map.entry("GET /v1/waits", "OPERATOR VIEWER"),
             Map.entry("GET /v1/actions", "OPERATOR VIEWER"),
             Map.entry("GET /v1/resumptions", "OPERATOR VIEWER"),

@@ -1,5 +1,6 @@
 package io.assent.coordinator.leader;
 
+import java.util.stream.Stream;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the contradictions that reach a leader (rules L14 and L15).
+ * Records the contradictions that reach a leader (rules L14, L15 and L18).
  *
  * <p>A role logs a heuristic outcome only if it is the reply for which the role is waiting. This class logs all others,
  * such as that of a transaction that the leader has finished or only presumes aborted. It works in steps: each one waits
@@ -83,6 +84,64 @@ final class ContradictionRecorder {
                     outcome);
         }
         awaitLog(request, MAX_STEPS);
+    }
+
+    /** Stores a heuristic outcome if an operator has resolved the branch. The barrier confirms that none is unknown. */
+    void report(Request.ReportLateCommit request) {
+        CompletableFuture<LeaderResponse> barrier = new CompletableFuture<>();
+        var _ = barrier.thenAccept(result -> {
+            if (result instanceof LeaderResponse.Barrier) {
+                compareWithResolution(request, result);
+            } else {
+                request.response().complete(result);
+            }
+        });
+        pipeline.addBarrier(barrier);
+    }
+
+    private void compareWithResolution(Request.ReportLateCommit request, LeaderResponse done) {
+        TransactionId id = request.id();
+        String participant = request.participant();
+        Transaction view = reader().show(id);
+        OpenTransaction open = state().open(id);
+        if (view == null || !lacksLateCommit(view, participant)) {
+            warnIfExpired(id, participant);
+            request.response().complete(done);
+        } else if (open != null && open.waitsFor(participant)) {
+            // The resolution's last record would resolve this heuristic outcome too, so the request must be repeated.
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
+        } else {
+            LOG.error(
+                    "A branch has committed after an operator resolved it. See \"A branch needs manual intervention\""
+                            + " in the runbook: transaction={} branch={}",
+                    id,
+                    participant);
+            pipeline.add(new LogRecord.HeuristicReported(id, participant, HeuristicKind.COMMIT));
+            report(request); // Responds once the record is applied.
+        }
+    }
+
+    /** Returns whether the branch is resolved, and its own commit has not been recorded before. */
+    private boolean lacksLateCommit(Transaction view, String participant) {
+        return view.outcome() == Outcome.COMMITTED
+                && view.resolutionOf(participant).isPresent()
+                && Stream.concat(view.heuristics().stream(), storedHeuristics(view.id()).stream())
+                        .noneMatch(known ->
+                                known.participant().equals(participant) && known.kind() == HeuristicKind.COMMIT);
+    }
+
+    /** A resolution expires with its transaction, after which only three-phase commit can still commit the branch. */
+    private void warnIfExpired(TransactionId id, String participant) {
+        if (id.protocol().preCommits()
+                && state().isOfThisIncarnation(id)
+                && state().read(id) instanceof TransactionStatus.Expired) {
+            context.settings()
+                    .contradictions()
+                    .add(
+                            id,
+                            participant + " reports a late commit of a transaction that has expired. If the audit log"
+                                    + " has a resolution of that branch, its work may have been applied twice.");
+        }
     }
 
     private void awaitLog(Request.ReportHeuristic request, int stepsLeft) {
@@ -158,13 +217,15 @@ final class ContradictionRecorder {
         if (entry != null) {
             return entry.role().outcome();
         }
-        return switch (new GroupReader(state(), table, context.settings().clock())
-                .outcome(id)
-                .status()) {
+        return switch (reader().outcome(id).status()) {
             case COMMITTED -> Outcome.COMMITTED;
             case ABORTED -> Outcome.ABORTED;
             case PENDING, EXPIRED, NEVER_ISSUED -> null;
         };
+    }
+
+    private GroupReader reader() {
+        return new GroupReader(state(), table, context.settings().clock());
     }
 
     private GroupState state() {

@@ -151,6 +151,12 @@ public interface Group {
     CompletableFuture<LeaderResponse> reportHeuristic(LogRecord.HeuristicReported record);
 
     /**
+     * Reports a branch that has committed late, which is a heuristic outcome if an operator has resolved it (rule L18).
+     * Responds with {@link LeaderResponse.Barrier} once the report needs no repetition.
+     */
+    CompletableFuture<LeaderResponse> reportLateCommit(TransactionId id, String participant);
+
+    /**
      * Starts recovering the outcome of a Paxos Commit transaction that is unknown to this node (Q4). Returns
      * immediately; the outcome becomes readable later. Does nothing if there is nothing to recover or this node is not
      * the leader.

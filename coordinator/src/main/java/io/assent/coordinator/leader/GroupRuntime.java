@@ -287,6 +287,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
+    public CompletableFuture<LeaderResponse> reportLateCommit(TransactionId id, String participant) {
+        return offer(new Request.ReportLateCommit(id, participant, new CompletableFuture<>()));
+    }
+
+    @Override
     public void settle(TransactionId id) {
         var _ = offer(new Request.Settle(id, new CompletableFuture<>()));
     }

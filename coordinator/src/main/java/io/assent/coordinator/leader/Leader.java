@@ -349,6 +349,7 @@ final class Leader {
             case Request.Barrier barrier -> pipeline.addBarrier(barrier.response());
             case Request.Acknowledge ack -> driver.acknowledge(ack.id(), ack.participant());
             case Request.ReportHeuristic report -> contradictions.report(report);
+            case Request.ReportLateCommit report -> contradictions.report(report);
             case Request.Pause pause -> driver.pauses().begin(pause);
             case Request.EndPause end -> driver.pauses().end(end);
             case Request.Write write -> write(write);

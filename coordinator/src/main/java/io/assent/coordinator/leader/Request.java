@@ -50,6 +50,10 @@ sealed interface Request {
     record ReportHeuristic(LogRecord.HeuristicReported record, CompletableFuture<LeaderResponse> response)
             implements Request {}
 
+    /** A report of a branch that has committed without a prompt COMMIT. */
+    record ReportLateCommit(TransactionId id, String participant, CompletableFuture<LeaderResponse> response)
+            implements Request {}
+
     record Barrier(CompletableFuture<LeaderResponse> response) implements Request {}
 
     record Pause(Group.Pause pause, CompletableFuture<LeaderResponse> response) implements Request {}

@@ -20,7 +20,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Handles {@code POST /v1/transactions/{id}/heuristics}, which reports a branch that has met two outcomes. */
+/** Handles a participant's reports of a branch that has met two outcomes, or that has committed late. */
 @RestController
 final class HeuristicsController {
 
@@ -50,6 +50,24 @@ final class HeuristicsController {
                         limits.waitDefault(),
                         group -> group.reportHeuristic(record),
                         (result, group) -> toResponse(result, record.transaction(), group, request.getRequestURI()))
+                .await(routing, IncomingRequest.of(request));
+    }
+
+    @PostMapping(ApiPaths.TRANSACTION_LATE_COMMITS)
+    ResponseEntity<?> reportLateCommit(
+            @PathVariable String id,
+            @RequestParam(required = false) @Nullable String participant,
+            HttpServletRequest request) {
+        TransactionId transaction = ids.read(id);
+        FieldErrors errors = new FieldErrors();
+        String branch = errors.participant(participant);
+        errors.throwIfAny();
+        Caller.of(request).requireToSpeakFor(branch);
+        return LeaderCall.of(
+                        transaction.group(),
+                        limits.waitDefault(),
+                        group -> group.reportLateCommit(transaction, branch),
+                        (result, group) -> toResponse(result, transaction, group, request.getRequestURI()))
                 .await(routing, IncomingRequest.of(request));
     }
 

@@ -1,5 +1,7 @@
 package io.assent.coordinator.rest;
 
+import io.assent.protocol.state.OpenTransaction;
+import java.util.stream.Collectors;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
@@ -42,7 +44,8 @@ import tools.jackson.databind.json.JsonMapper;
  * Handles {@code POST /v1/outcomes/lookup}, with which recovering participants query the outcomes of many branches.
  *
  * <p>This node reports the outcomes that it can prove (rules U1 to U5) and queries the leaders once for the rest. An
- * outcome that no node proves is reported as {@code PENDING}.
+ * outcome that no node proves is reported as {@code PENDING}. A follower also queries the leader about a commit that the
+ * branch has not acknowledged, because it may lack an operator's resolution (L17).
  */
 @RestController
 final class LookupController {
@@ -87,7 +90,7 @@ final class LookupController {
             Status known = id.isPresent() ? provenLocally(id.get(), query.branch()) : Status.PENDING;
             outcomes.put(
                     query, known == Status.COMMITTED ? ofCommitted(id.orElseThrow(), query) : query.withOutcome(known));
-            if (id.isPresent() && known == Status.PENDING) {
+            if (id.isPresent() && (known == Status.PENDING || mayLackResolution(id.get(), query.branch()))) {
                 open.computeIfAbsent(id.get().group(), any -> new ArrayList<>()).add(query);
             }
         }
@@ -95,12 +98,13 @@ final class LookupController {
         Set<String> silent = new HashSet<>();
         open.forEach((group, pending) -> {
             for (String url : routing.possibleLeaders(group)) {
-                pending.removeIf(query -> !query.withOutcome(Status.PENDING).equals(outcomes.get(query)));
                 if (!pending.isEmpty() && !silent.contains(url)) {
                     queryNode(group, url, pending, IncomingRequest.of(request))
                             .ifPresentOrElse(
                                     response -> {
-                                        response.outcomes().forEach(item -> outcomes.put(queryOf(item), item));
+                                        Map<BranchQuery, LookupAnswer.Item> proven = provenIn(response);
+                                        outcomes.putAll(proven);
+                                        pending.removeIf(proven::containsKey);
                                         horizons.addAll(response.horizons());
                                     },
                                     () -> silent.add(url));
@@ -179,6 +183,20 @@ final class LookupController {
                 .map(resolution -> new LookupAnswer.Item(
                         query.transaction(), query.branch(), Status.EXPIRED.name(), Views.of(resolution)))
                 .orElseGet(() -> query.withOutcome(Status.COMMITTED));
+    }
+
+    private boolean mayLackResolution(TransactionId id, String branch) {
+        return groups.founded(id.group())
+                .filter(group -> !group.isLedHere() && group.resolutionOf(id, branch).isEmpty())
+                .map(group -> group.state().open(id))
+                .filter(open -> open.phase() == OpenTransaction.Phase.COMMITTED && open.waitsFor(branch))
+                .isPresent();
+    }
+
+    private Map<BranchQuery, LookupAnswer.Item> provenIn(LookupAnswer response) {
+        return response.outcomes().stream()
+                .filter(item -> !item.outcome().equals(Status.PENDING.name()))
+                .collect(Collectors.toMap(this::queryOf, item -> item, (first, _) -> first));
     }
 
     /** Returns empty unless another node responds, with exactly the queried branches. */

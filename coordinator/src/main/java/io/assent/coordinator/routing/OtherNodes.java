@@ -111,6 +111,10 @@ public final class OtherNodes implements DisposableBean {
             case HttpTimeoutException e -> "The node did not respond within " + timeout.toMillis() / 1000.0 + " s.";
             case ResponseStatusException e
             when e.getStatusCode().isSameCodeAs(HttpStatus.UNAUTHORIZED) -> MissingNodeView.REJECTS_CREDENTIALS;
+            case ResponseStatusException e
+            when e.getStatusCode().isSameCodeAs(HttpStatus.BAD_REQUEST) ->
+                "The node rejected the request, probably because its release lacks a filter. Upgrade the node, or omit"
+                        + " the filter.";
             case ResponseStatusException e ->
                 "The node responded with status " + e.getStatusCode().value() + ".";
             case BoundedBody.TooLongException e ->

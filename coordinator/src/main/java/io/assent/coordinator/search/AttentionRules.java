@@ -212,6 +212,10 @@ final class AttentionRules {
         };
         Transaction transaction = situation.transaction();
         boolean committed = transaction.outcome() == Outcome.COMMITTED;
+        Optional<Transaction.Resolution> resolution = transaction.resolutionOf(participant);
+        if (committed && heuristic.kind() == HeuristicKind.COMMIT && resolution.isPresent()) {
+            return commitAfterResolution(transaction, resolution.get());
+        }
         if (heuristic.kind() == (committed ? HeuristicKind.COMMIT : HeuristicKind.ROLLBACK)) {
             return bothOutcomes(transaction, participant, committed ? Outcome.ABORTED : Outcome.COMMITTED);
         }
@@ -223,6 +227,17 @@ final class AttentionRules {
                 "Compare the data of " + participant
                         + " with the outcome and correct it manually. The outcome is final. Check the other"
                         + " participants too, in case the coordinators have lost a decision. "
+                        + resolutionAdvice(transaction));
+    }
+
+    private static Attention commitAfterResolution(Transaction transaction, Transaction.Resolution resolution) {
+        return new Attention(
+                Code.HEURISTIC,
+                resolution.at(),
+                resolution.participant(),
+                resolution.participant() + " has committed its branch itself, although " + resolution.authors()
+                        + " resolved it as " + resolution.outcome() + ".",
+                "If its work was also applied or compensated manually, undo that correction. "
                         + resolutionAdvice(transaction));
     }
 

@@ -53,6 +53,7 @@ public final class AccessRules {
             rule(POST, ApiPaths.ACTIONS, PARTICIPANT),
             rule(POST, ApiPaths.RESUMPTIONS, PARTICIPANT),
             rule(POST, ApiPaths.TRANSACTION_HEURISTICS, PARTICIPANT),
+            rule(POST, ApiPaths.TRANSACTION_LATE_COMMITS, PARTICIPANT),
             rule(POST, ApiPaths.ACCEPTOR_VOTES, PARTICIPANT),
             rule(POST, ApiPaths.TRANSACTION_BRANCHES, INITIATOR, PARTICIPANT),
             rule(GET, ApiPaths.TRANSACTION, INITIATOR, OPERATOR, VIEWER),

@@ -1,5 +1,6 @@
 package io.assent.coordinator.search;
 
+import io.assent.protocol.Outcome;
 import static io.assent.coordinator.search.SampleTransactions.NOW;
 import static io.assent.coordinator.search.SampleTransactions.URL;
 import static io.assent.coordinator.search.SampleTransactions.branch;
@@ -130,6 +131,32 @@ class AttentionRulesTest {
         assertThat(attention.code()).isEqualTo(Code.HEURISTIC);
         assertThat(attention.branch()).isEqualTo("b");
         assertThat(attention.message()).contains("rolled back its branch", "COMMITTED");
+    }
+
+    @Test
+    void namesTheOperatorWhoseResolutionPrecededALateCommit() {
+        List<HeuristicOutcome> heuristics = List.of(new HeuristicOutcome("b", HeuristicKind.COMMIT, false));
+        Transaction resolved = new Transaction(
+                committing().id(),
+                State.COMMITTED,
+                Outcome.COMMITTED,
+                null,
+                heuristics,
+                List.of(),
+                Transaction.Description.NONE,
+                1,
+                0,
+                0,
+                0,
+                0,
+                List.of(new Transaction.Resolution("b", Outcome.COMMITTED, "anna", null, "booked", NOW)));
+
+        Attention attention = HEALTHY.of(new Situation(resolved, Waits.NOBODY, 0, List.of(), heuristics));
+
+        assertThat(attention).isNotNull();
+        assertThat(attention.message())
+                .isEqualTo("b has committed its branch itself, although anna resolved it as COMMITTED.");
+        assertThat(attention.remedy()).contains("undo that correction");
     }
 
     @Test

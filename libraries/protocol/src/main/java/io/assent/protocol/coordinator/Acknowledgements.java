@@ -42,9 +42,10 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
         return new Acknowledgements(all, heuristics, heuristicsLogged);
     }
 
-    /** Returns a copy that includes the heuristic outcome. */
+    /** Returns a copy that has the heuristic outcome in place of any earlier one of its branch. */
     public Acknowledgements withHeuristic(HeuristicOutcome heuristic) {
         List<HeuristicOutcome> all = new ArrayList<>(heuristics);
+        all.removeIf(earlier -> earlier.participant().equals(heuristic.participant()));
         all.add(heuristic);
         return new Acknowledgements(acknowledged, all, heuristicsLogged);
     }
@@ -82,11 +83,13 @@ public record Acknowledgements(List<String> acknowledged, List<HeuristicOutcome>
 
     /**
      * Returns a copy in which one more heuristic outcome counts as logged. One that the leader has written without the
-     * role (L14) is added, and ends the wait for its branch.
+     * role (L14) is added, and ends the wait for its branch. As in the log, it replaces a resolved one of another kind
+     * (L18).
      */
     public Acknowledgements withLogged(LogRecord.HeuristicReported record, CoordinatorRole role) {
         String participant = record.participant();
-        Acknowledgements next = findHeuristic(participant) == null
+        HeuristicOutcome known = findHeuristic(participant);
+        Acknowledgements next = known == null || (known.resolved() && known.kind() != record.kind())
                 ? withHeuristic(new HeuristicOutcome(participant, record.kind(), false))
                 : this;
         boolean waiting = role.phase() == Phase.COMMITTING || role.phase() == Phase.ABORTING;

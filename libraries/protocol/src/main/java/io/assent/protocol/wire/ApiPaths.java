@@ -17,6 +17,7 @@ public final class ApiPaths {
     public static final String TRANSACTION_ABORT = "/v1/transactions/{id}/abort";
     public static final String TRANSACTION_EVENTS = "/v1/transactions/{id}/events";
     public static final String TRANSACTION_HEURISTICS = "/v1/transactions/{id}/heuristics";
+    public static final String TRANSACTION_LATE_COMMITS = "/v1/transactions/{id}/late-commits";
     public static final String TRANSACTION_RESOLUTION = "/v1/transactions/{id}/resolution";
     public static final String BATCH = "/v1/batch";
     public static final String LEASES = "/v1/leases";
