@@ -1,10 +1,12 @@
 package io.assent.participant.internal.resource;
 
+import java.util.List;
 import io.assent.protocol.TransactionId;
 
 /**
  * The durable state of a participant apart from its branches. It holds the group incarnations that the
- * participant's own coordinators have confirmed, and the horizons up to which transactions are forgotten.
+ * participant's own coordinators have confirmed, the horizons up to which transactions are forgotten, and
+ * the late commits that it has yet to report.
  *
  * <p>Implementations must be thread-safe.
  */
@@ -36,4 +38,13 @@ public interface Ledger {
      * @return whether the horizon advanced
      */
     boolean advance(String horizon);
+
+    /** Remembers a late commit (rule P17), and persists it if the resource can be written. */
+    void addLateCommit(TransactionId transaction);
+
+    /** Returns the late commits that have not been removed, including those of earlier processes. */
+    List<TransactionId> lateCommits();
+
+    /** Forgets a late commit. If that cannot be persisted, the next process lists it again. */
+    void removeLateCommit(TransactionId transaction);
 }

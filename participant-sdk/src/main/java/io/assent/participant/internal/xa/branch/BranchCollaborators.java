@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
+import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.participant.ReadOnlyVotes;
 import java.util.function.Consumer;
 
@@ -9,6 +10,7 @@ import java.util.function.Consumer;
  * @param onDropped called once for each branch, when it no longer holds anything that would be lost
  */
 record BranchCollaborators(
+        Ledger ledger,
         NoticeCounters notices,
         RecentAborts recentAborts,
         ReadOnlyVotes readOnlyVotes,

@@ -155,7 +155,12 @@ final class BranchDriver {
             // A rollback releases the connection, from which that thread may still fetch the rows of an open result.
             operations.resource().preventReuse();
         }
-        Supplier<BranchEvent> operation = () -> operations.execute(action, isolation, timers.deadline());
+        Supplier<BranchEvent> operation = () -> {
+            if (action instanceof BranchAction.CommitPrepared && LateCommitReporter.isLate(state, timers.timeInDoubt())) {
+                collaborators.ledger().addLateCommit(transaction);
+            }
+            return operations.execute(action, isolation, timers.deadline());
+        };
         // An interrupt may prevent new work, but must not break off a prepare, commit or rollback.
         return action instanceof BranchAction.BeginWork ? operation.get() : Interrupts.postponed(operation);
     }

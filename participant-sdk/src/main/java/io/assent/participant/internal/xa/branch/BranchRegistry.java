@@ -76,6 +76,7 @@ public final class BranchRegistry {
         this.resource = resource;
         this.ledger = ledger;
         this.collaborators = new BranchCollaborators(
+                ledger,
                 notices,
                 recentAborts,
                 new ReadOnlyVotes(),

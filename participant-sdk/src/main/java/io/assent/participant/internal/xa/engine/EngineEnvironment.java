@@ -1,7 +1,8 @@
 package io.assent.participant.internal.xa.engine;
 
+import io.assent.participant.internal.xa.http.HeuristicsClient;
+
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.internal.xa.branch.ContradictionReporter;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import java.time.Duration;
@@ -12,13 +13,13 @@ import java.time.Duration;
  *
  * @param peers queries other members when no coordinator reports the outcome
  * @param directVotes sends votes to the acceptors of Paxos Commit
- * @param contradictions reports the branches that have met two outcomes
+ * @param reports reports the branches that have met two outcomes, or have committed late
  */
 public record EngineEnvironment(
         CoordinatorClient coordinators,
         PeerInquirer peers,
         DirectVotes directVotes,
-        ContradictionReporter.Sender contradictions,
+        HeuristicsClient reports,
         Timing timing) {
 
     /**

@@ -1,5 +1,7 @@
 package io.assent.participant.internal.xa.engine;
 
+import io.assent.participant.internal.xa.branch.LateCommitReporter;
+
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.resource.Ledger;
@@ -64,7 +66,8 @@ public final class ParticipantEngine implements AutoCloseable {
                 new BranchRecovery(branches, horizons, incarnations, coordinators, notices, timing.scanInterval());
         this.reporters = List.of(
                 new WaitReporter(participant, waits, coordinators),
-                new ContradictionReporter(participant, notices, environment.contradictions()));
+                new ContradictionReporter(participant, notices, environment.reports()),
+                new LateCommitReporter(branches, ledger, environment.reports()));
         this.drain = new BranchDrain(branches, timing.drainTimeout());
     }
 

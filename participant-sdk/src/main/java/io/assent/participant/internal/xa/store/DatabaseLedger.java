@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code incarnation:<incarnation>}: one entry for each known <i>incarnation</i>, which is the random identifier
  *       of a group of the participant's own coordinators. Each transaction ID starts with one.
  *   <li>{@code horizon:<incarnation>}: the transaction ID up to which that group has forgotten its transactions.
+ *   <li>{@code late-commit:<transaction>}: the ID of a transaction whose late commit has not been reported yet.
  *   <li>{@code replica-marker}: a random value by which {@link ReplicaDetector} recognizes a replica.
  * </ul>
  *
@@ -49,6 +50,7 @@ public final class DatabaseLedger implements Ledger {
     private static final String DATABASE_ID = "database-id";
     private static final String INCARNATION = "incarnation:";
     private static final String HORIZON = "horizon:";
+    private static final String LATE_COMMIT = "late-commit:";
 
     private static final int ALL_ROWS = 0;
 
@@ -66,6 +68,7 @@ public final class DatabaseLedger implements Ledger {
     private final String select;
     private final Set<String> incarnations = ConcurrentHashMap.newKeySet();
     private final Map<String, String> horizons = new ConcurrentHashMap<>();
+    private final Set<TransactionId> lateCommits = ConcurrentHashMap.newKeySet();
     private volatile String databaseId = "";
 
     /** Creates a ledger that is empty until {@link #open} is called. */
@@ -129,6 +132,7 @@ public final class DatabaseLedger implements Ledger {
     public void open() throws SQLException {
         incarnations.addAll(readAll(INCARNATION));
         readAll(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
+        readAll(LATE_COMMIT).forEach(id -> lateCommits.add(TransactionId.parse(id)));
         String bound = computeIfAbsent(PARTICIPANT, () -> participant);
         if (!participant.equals(bound)) {
             throw new StartupRefusedException(
@@ -248,6 +252,32 @@ public final class DatabaseLedger implements Ledger {
         // Another thread may have advanced further in the meantime.
         horizons.merge(incarnation, horizon, (one, other) -> one.compareTo(other) >= 0 ? one : other);
         return true;
+    }
+
+    @Override
+    public void addLateCommit(TransactionId transaction) {
+        lateCommits.add(transaction);
+        try {
+            insertIfAbsent(LATE_COMMIT + transaction, transaction.toString());
+        } catch (SQLException e) {
+            LOG.warn("Failed to persist a late commit, so a restart can lose its report: transaction={}", transaction, e);
+        }
+    }
+
+    @Override
+    public List<TransactionId> lateCommits() {
+        return List.copyOf(lateCommits);
+    }
+
+    @Override
+    public void removeLateCommit(TransactionId transaction) {
+        lateCommits.remove(transaction);
+        String delete = "DELETE FROM " + table + " WHERE meta_key = ?";
+        try {
+            transactions.run(connection -> Sql.execute(connection, delete, LATE_COMMIT + transaction));
+        } catch (SQLException e) {
+            LOG.warn("Failed to delete a reported late commit: transaction={}", transaction, e);
+        }
     }
 
     /** Replaces the value of an existing entry if the given value sorts after it. Returns whether it was replaced. */
