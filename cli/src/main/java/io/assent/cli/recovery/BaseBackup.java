@@ -20,13 +20,17 @@ import java.util.regex.Pattern;
  */
 record BaseBackup(Path directory, String majorVersion, String start, String firstSegment, boolean ofStandby) {
 
+    /** A custom setting with the position in the WAL at which the mark's record begins. */
+    static final String MARK_POSITION = "assent.recovery_mark_lsn";
+
     /** The settings that {@link #configure} writes, and that the end of the recovery removes in this order. */
     static final List<String> SETTINGS = List.of(
             "recovery_target_name",
             "recovery_target_timeline",
             "recovery_target_action",
             "restore_command",
-            "hot_standby");
+            "hot_standby",
+            MARK_POSITION);
 
     private static final Pattern START =
             Pattern.compile("START WAL LOCATION: (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) \\(file (\\p{XDigit}{24})\\)");
@@ -64,10 +68,10 @@ record BaseBackup(Path directory, String majorVersion, String start, String firs
      * Makes the server replay the archive up to the mark at its next start. It then pauses and stays read-only, so that no
      * service can commit a prepared branch. These settings override those of an earlier call.
      */
-    void configure(Path archive, String mark) throws IOException {
+    void configure(Path archive, String mark, String position) throws IOException {
         String path = archive.toAbsolutePath().toString();
         String copy = "cp '" + path.replace("'", "'\\''").replace("%", "%%") + "/%f' '%p'";
-        List<String> values = List.of(mark, "current", "pause", copy, "on");
+        List<String> values = List.of(mark, "current", "pause", copy, "on", position);
         StringBuilder lines = new StringBuilder("\n");
         for (int i = 0; i < SETTINGS.size(); i++) {
             String value =

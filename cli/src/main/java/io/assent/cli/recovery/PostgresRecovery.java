@@ -26,6 +26,10 @@ record PostgresRecovery(Session session, String mark, Deadline deadline) {
     private static final String REPLAYING =
             "SELECT CASE WHEN pg_is_in_recovery() THEN NOT pg_is_wal_replay_paused() ELSE false END";
 
+    /** A replay also pauses on request, and where the primary has raised a setting above the restored server's. */
+    private static final String HAS_REPLAYED_MARK =
+            "SELECT pg_last_wal_replay_lsn() > current_setting('" + BaseBackup.MARK_POSITION + "')::pg_lsn";
+
     /** The last line of a timeline's history says where the recovery that began it has ended. */
     private static final String HISTORY =
             "SELECT pg_read_file('pg_wal/' || left(pg_walfile_name(pg_current_wal_lsn()), 8)"
@@ -63,6 +67,10 @@ record PostgresRecovery(Session session, String mark, Deadline deadline) {
             waitWhile(REPLAYING);
             if (!session.isReplica()) {
                 requireEndAtMark();
+            } else if (!session.holds(HAS_REPLAYED_MARK)) {
+                throw refusal("has paused its replay before " + mark + ", and nothing was changed. If its log names a"
+                        + " setting that is too low, raise it and restart the server. Otherwise run SELECT"
+                        + " pg_wal_replay_resume(). Then repeat the command.");
             }
             return true;
         });

@@ -60,8 +60,8 @@ public final class PrepareRecoveryCommand implements Callable<Integer> {
         String mark = marks.find(name).name();
         try {
             BaseBackup base = BaseBackup.in(data);
-            new WalArchive(archive, base).requireMark(mark, marks, timeout.start());
-            base.configure(archive, mark);
+            String position = new WalArchive(archive, base).positionOf(mark, marks, timeout.start());
+            base.configure(archive, mark, position);
         } catch (IOException e) {
             throw new CommandException(
                     ExitCode.FAILED,

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /** Checks with {@code pg_waldump} that a directory of archived WAL leads from a base backup to a mark. */
 record WalArchive(Path directory, BaseBackup base) {
 
-    private static final Pattern RECORD = Pattern.compile("desc: (RESTORE_POINT|BACKUP_END) (\\S+)");
+    private static final Pattern RECORD = Pattern.compile("lsn: (?<position>\\p{XDigit}+/\\p{XDigit}+), .*?desc: (?<type>RESTORE_POINT|BACKUP_END) (?<value>\\S+)");
 
     private static final int TIMELINE_LENGTH = 8;
     private static final int SYSTEM_ID_BYTES = 8;
@@ -33,8 +33,11 @@ record WalArchive(Path directory, BaseBackup base) {
     /** The offset of the system identifier in a WAL segment. In {@code pg_control}, it comes first. */
     private static final int SYSTEM_ID_IN_SEGMENT = 24;
 
-    /** Ends the command unless the WAL is intact up to the mark, and the mark is later than the end of the backup. */
-    void requireMark(String mark, MarkFile marks, Deadline deadline) throws IOException {
+    /**
+     * Returns the position at which the mark's record begins. Ends the command unless the WAL is intact up to the mark,
+     * and the mark is later than the end of the backup.
+     */
+    String positionOf(String mark, MarkFile marks, Deadline deadline) throws IOException {
         requireSameServer();
         ProcessBuilder dump = new ProcessBuilder(
                 EnginePrograms.ofPostgres("pg_waldump", base.majorVersion()),
@@ -52,12 +55,12 @@ record WalArchive(Path directory, BaseBackup base) {
                 if (!record.find()) {
                     continue;
                 }
-                if (record.group(1).equals("BACKUP_END")) {
-                    consistent |= withoutPadding(record.group(2)).equals(withoutPadding(base.start()));
-                } else if (consistent && record.group(2).equals(mark)) {
-                    return;
+                if (record.group("type").equals("BACKUP_END")) {
+                    consistent |= withoutPadding(record.group("value")).equals(withoutPadding(base.start()));
+                } else if (consistent && record.group("value").equals(mark)) {
+                    return record.group("position");
                 } else if (consistent) {
-                    reachable.add(record.group(2));
+                    reachable.add(record.group("value"));
                 }
             }
             throw unreachable(mark, marks, reachable, program.succeeds() ? "" : " " + program.describeFailure());

@@ -73,6 +73,33 @@ class PostgresBackupsIT {
         banks.stopAndAudit(banks.startLoad());
     }
 
+    /** The second server raises a setting after its base backup, at which PostgreSQL pauses the replay. */
+    @Test
+    void aReplayThatHasPausedBeforeTheMarkIsRejectedBeforeAnyServerChanges() throws IOException, SQLException {
+        banks = new BackedUpBanks(List.of("shop", "stock"), List.of(), directory);
+        banks.start();
+        banks.killBanks();
+        banks.takeBaseBackups();
+        WalServer second = banks.postgres.getLast();
+        raiseLockLimit(second);
+        String mark = banks.runInPause(example("databases mark ") + " --request-timeout=60s");
+        banks.restore(new Backup(mark.strip(), List.of()));
+
+        String refusal = banks.run(REJECTED, recover());
+
+        assertThat(banks.postgres.getFirst().query("SELECT pg_is_in_recovery()")).isEqualTo("t");
+        assertThat(refusal).contains("has paused its replay before");
+        raiseLockLimit(second);
+        assertThat(banks.run(recover())).contains("Recovered to");
+    }
+
+    private static void raiseLockLimit(WalServer server) throws IOException, SQLException {
+        server.query("ALTER SYSTEM SET max_locks_per_transaction = 200");
+        server.database.close();
+        server.start();
+        server.database.awaitUp();
+    }
+
     private static String recover() throws IOException {
         return CodeBlocks.of(BackedUpBanks.PAGE).stream()
                 .filter(code -> code.contains("databases recover"))
