@@ -57,6 +57,14 @@ class BackupTest {
     }
 
     @Test
+    void namesADirectoryThatCannotBeWritten() throws IOException {
+        backup = Files.createFile(parent.resolve("file")).resolve("backup");
+
+        assertThat(create().expect(ExitCode.FAILED).err())
+                .contains("Cannot write " + backup, "Check the path, its permissions and the free space.");
+    }
+
+    @Test
     void triesAnotherReplicaAfterADamagedDownload() {
         first.respond(GROUP_0, 200, Arrays.copyOf(BackupBytes.of(2, 0, 0, 5), 100));
         second.respond(GROUP_0, 200, BackupBytes.of(2, 0, 0, 5));

@@ -57,7 +57,7 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
     private static final int MAX_BATCH_BYTES = 1536 * 1024;
 
     /** Limits the cost of a service's read. Each batch of release 0.0.10 can span the IDs of several groups. */
-    private static final int MAX_BATCHES_PER_READ = 16;
+    static final int MAX_BATCHES_PER_READ = 16;
 
     private static final long BATCH_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long PRUNE_NANOS = Duration.ofMinutes(1).toNanos();

@@ -90,14 +90,23 @@ class HistoryTest {
     }
 
     private static TransactionId id(long number) {
-        return TransactionId.issue(new TransactionId.Birth(0, 1, 1, number), Protocol.TWO_PHASE, 1, KEY);
+        return id(0, number);
+    }
+
+    private static TransactionId id(int group, long number) {
+        return TransactionId.issue(new TransactionId.Birth(group, 1, 1, number), Protocol.TWO_PHASE, 1, KEY);
     }
 
     /** Returns an aborted transaction if a reason is given, and a committed transaction otherwise. */
     private static Transaction ended(long number, @Nullable AbortReason reason, HeuristicOutcome... heuristics) {
+        return ended(id(number), reason, heuristics);
+    }
+
+    private static Transaction ended(TransactionId id, @Nullable AbortReason reason, HeuristicOutcome... heuristics) {
         boolean committed = reason == null;
+        long number = id.sequence();
         return new Transaction(
-                id(number),
+                id,
                 committed ? Transaction.State.COMMITTED : Transaction.State.ABORTED,
                 committed ? Outcome.COMMITTED : Outcome.ABORTED,
                 reason,
@@ -138,6 +147,36 @@ class HistoryTest {
         assertThat(history.readNewest(10, listed -> seen.add(listed.id()))).isTrue();
 
         assertThat(seen).containsExactly(id(1));
+    }
+
+    @Test
+    void aServicesReadFindsAnOldEntryBehindTheBatchesOfOtherGroups() throws InterruptedException {
+        for (int number = 0; number <= History.MAX_BATCHES_PER_READ; number++) {
+            History history = open(Selection.ALL, directory);
+            history.add(ended(id(0, number), null), () -> TIMELINE);
+            history.add(ended(id(1, number), null), () -> TIMELINE);
+            history.destroy();
+        }
+
+        assertThat(open(Selection.ALL, directory).findTransaction(id(1, 0))).isPresent();
+    }
+
+    @Test
+    void aServicesReadIsLimitedToTheNewestBatchesThatSpanItsId() {
+        try (HistoryStore store = new HistoryStore(directory, 0)) {
+            for (int number = 0; number <= History.MAX_BATCHES_PER_READ; number++) {
+                store.write(
+                        List.of(
+                                new FinishedTransaction(ended(id(0, number), null), TIMELINE),
+                                new FinishedTransaction(ended(id(1, number), null), TIMELINE)),
+                        System.currentTimeMillis());
+            }
+        }
+        History history = open(Selection.ALL, directory);
+
+        assertThat(history.findTransaction(id(1, 1))).isPresent();
+        assertThat(history.findTransaction(id(1, 0))).isEmpty();
+        assertThat(history.find(id(1, 0))).isPresent();
     }
 
     @Test

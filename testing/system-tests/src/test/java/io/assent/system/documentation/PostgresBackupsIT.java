@@ -1,5 +1,8 @@
 package io.assent.system.documentation;
 
+import io.assent.launcher.BankDatabase;
+import java.sql.DriverManager;
+import java.sql.Connection;
 import static io.assent.system.documentation.BackedUpBanks.INVALID_BACKUP;
 import static io.assent.system.documentation.BackedUpBanks.REJECTED;
 import static io.assent.system.documentation.BackedUpBanks.USAGE;
@@ -91,6 +94,32 @@ class PostgresBackupsIT {
         assertThat(refusal).contains("has paused its replay before");
         raiseLockLimit(second);
         assertThat(banks.run(recover())).contains("Recovered to");
+    }
+
+    @Test
+    void aMarkNeedsAnArchiveWhichAStandbyDoesNotReplace() throws IOException, SQLException {
+        banks = new BackedUpBanks(List.of("shop"), List.of(), directory);
+        banks.start();
+        banks.killBanks();
+        BankDatabase database = banks.databases.getFirst();
+        database.close();
+        database.server().start();
+        database.awaitUp();
+        String mark = example("databases mark ");
+
+        try (Connection _ = replicate(database, "walreceiver")) {
+            assertThat(banks.run(USAGE, mark)).contains("does not archive its WAL");
+            assertThat(banks.marks).isEmptyFile();
+            try (Connection _ = replicate(database, "pg_receivewal")) {
+                assertThat(banks.runInPause(mark).strip()).isSubstringOf(Files.readString(banks.marks));
+            }
+        }
+    }
+
+    private static Connection replicate(BankDatabase database, String application) throws SQLException {
+        return DriverManager.getConnection(
+                "jdbc:postgresql://127.0.0.1:%d/bank?user=bank&replication=database&assumeMinServerVersion=10&preferQueryMode=simple&ApplicationName=%s"
+                        .formatted(database.server().url().getPort(), application));
     }
 
     private static void raiseLockLimit(WalServer server) throws IOException, SQLException {
