@@ -25,6 +25,7 @@ public final class RetiredDatabase {
     private final ParticipantDatabase database;
     private final Map<String, BranchReport.Row> prepared = new HashMap<>();
     private final Map<String, String> remaining = new HashMap<>();
+    private final List<String> warnings = new ArrayList<>();
 
     private RetiredDatabase(ParticipantDatabase database) {
         this.database = database;
@@ -61,7 +62,7 @@ public final class RetiredDatabase {
             recovery.completeSelected(printer);
         }
         BranchReport report = recovery.report();
-        printer.warn(report.warnings());
+        warnings.addAll(report.warnings());
         for (BranchReport.Row row : report.branches()) {
             prepared.put(row.transaction(), row);
             if (!(dryRun ? row.outcome().isFinal() : row.hasEnded())) {
@@ -75,6 +76,11 @@ public final class RetiredDatabase {
             }
         }
         return prepared.size() - remaining.size();
+    }
+
+    /** Returns the reasons why the database may still have locks of which {@link #remaining} says nothing. */
+    public List<String> warnings() {
+        return warnings;
     }
 
     /** Returns the reason why each branch stays prepared, by transaction. */

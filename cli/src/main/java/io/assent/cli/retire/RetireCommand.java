@@ -1,5 +1,7 @@
 package io.assent.cli.retire;
 
+import java.util.List;
+import java.util.ArrayList;
 import io.assent.cli.jdbc.DatabaseOptions;
 import io.assent.cli.jdbc.SessionGroup;
 import io.assent.cli.jdbc.TableSchemaOption;
@@ -26,8 +28,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "retire-service",
         description = "Complete and resolve the branches of a service that will never return.",
-        footer = "The command is safe to repeat. It exits with 3 if a transaction needs a decision of yours, and with 7"
-                + " if the resolutions await a second operator, who runs the same command.")
+        footer = "The command is safe to repeat. It exits with 3 if a transaction needs a decision of yours or after a warning, and"
+                + " with 7 if the resolutions await a second operator, who runs the same command.")
 public final class RetireCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "PARTICIPANT", description = "The service's participant ID.")
@@ -64,6 +66,8 @@ public final class RetireCommand implements Callable<Integer> {
     /** Why the command leaves a transaction alone, by transaction. */
     private final SortedMap<String, String> left = new TreeMap<>();
 
+    private final List<String> warnings = new ArrayList<>();
+
     public RetireCommand(GlobalOptions options) {
         this.options = options;
     }
@@ -77,6 +81,7 @@ public final class RetireCommand implements Callable<Integer> {
         Printer printer = options.printer();
         StuckBranches stuck = StuckBranches.find(options.client(), participant);
         left.putAll(stuck.others());
+        warnings.addAll(stuck.warnings());
         int completed = plan(stuck);
         BulkResolution resolution = new BulkResolution(options, operator, participant, reason);
         if (!dryRun) {
@@ -92,7 +97,7 @@ public final class RetireCommand implements Callable<Integer> {
                 resolution.awaitingConfirmation(),
                 left);
         printer.result(report, report.lines());
-        int code = printer.warn(stuck.warnings());
+        int code = printer.warn(warnings);
         if (report.awaitingConfirmation() > 0) {
             return ExitCode.PENDING.code();
         }
@@ -110,6 +115,7 @@ public final class RetireCommand implements Callable<Integer> {
             RetiredDatabase database = RetiredDatabase.open(participant, databases.urls(), sessions, tables.schema());
             int completed = database.completeBranches(options.client(), options.printer(), dryRun);
             left.putAll(database.remaining());
+            warnings.addAll(database.warnings());
             stuck.outcomes().forEach((id, outcome) -> {
                 if (!left.containsKey(id)) {
                     plan(id, outcome, database.outcomeOf(id));

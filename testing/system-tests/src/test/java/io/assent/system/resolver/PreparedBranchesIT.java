@@ -97,6 +97,22 @@ class PreparedBranchesIT extends PreparedBranchesContract {
         assertThat(fixture.stateOf(committed, PAYER)).isEqualTo("C 1 0");
         assertThat(fixture.assent(OK, "transactions show " + committed)).contains("payer: COMMITTED by");
         assertThat(fixture.assent(OK, "transactions show " + lost)).doesNotContain("Resolution");
+
+        fixture.assent(OK, "transactions resolve --branch=payer --outcome=ABORTED --reason=lost " + lost);
+        assertThatAWarningDegrades(retire);
+    }
+
+    private void assertThatAWarningDegrades(String retire) throws IOException, SQLException {
+        fixture.assent(OK, retire);
+        try (ContractClient client = new ContractClient(fixture.urls.get(PAYER))) {
+            client.run("BEGIN");
+            client.run("PREPARE TRANSACTION 'other'");
+            try {
+                assertThat(fixture.assent(3, retire)).contains("another transaction manager");
+            } finally {
+                client.run("ROLLBACK PREPARED 'other'");
+            }
+        }
     }
 
     @Test
