@@ -1,5 +1,9 @@
 package io.assent.cli.prepared;
 
+import io.assent.cli.jdbc.SessionGroup;
+import io.assent.cli.database.ServerProbe;
+import io.assent.cli.database.DatabaseUrl;
+import java.util.ArrayList;
 import io.assent.cli.database.BranchNames;
 import io.assent.cli.jdbc.Session;
 import io.assent.cli.output.CommandException;
@@ -50,6 +54,20 @@ record ParticipantDatabase(Session session, String participant) {
         NO_RECORD,
         /** The transaction is below the database's horizon, so a record of the branch may have been deleted. */
         FORGOTTEN
+    }
+
+    /** Opens the databases, and ends the command unless each belongs to a participant and can be read. */
+    static List<ParticipantDatabase> openAll(List<DatabaseUrl> urls, SessionGroup sessions, @Nullable String schema) {
+        List<ParticipantDatabase> databases = new ArrayList<>();
+        for (DatabaseUrl given : urls) {
+            DatabaseUrl url = ServerProbe.check(given.database(), given);
+            try {
+                databases.add(of(sessions.open(url, schema)));
+            } catch (SQLException e) {
+                throw Session.unreadable(url, e);
+            }
+        }
+        return databases;
     }
 
     /** Identifies the participant, and rejects a server whose facts may be outdated. */

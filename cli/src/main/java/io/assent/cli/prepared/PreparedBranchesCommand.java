@@ -1,5 +1,7 @@
 package io.assent.cli.prepared;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.assent.cli.database.DatabaseUrl;
 import io.assent.cli.database.ServerProbe;
 import io.assent.cli.jdbc.DatabaseOptions;
@@ -76,24 +78,14 @@ public final class PreparedBranchesCommand implements Callable<Integer> {
         require(!force || !commits.isEmpty() || !rollbacks.isEmpty(), "--force needs --commit or --roll-back.");
         List<DatabaseUrl> urls = databases.urls();
         try (SessionGroup sessions = databases.sessions(options.requestTimeout())) {
-            List<ParticipantDatabase> participants = new ArrayList<>();
-            for (DatabaseUrl url : urls) {
-                ParticipantDatabase database = open(ServerProbe.check(url.database(), url), sessions);
+            List<ParticipantDatabase> participants = ParticipantDatabase.openAll(urls, sessions, tables.schema());
+            Set<String> seen = new HashSet<>();
+            for (ParticipantDatabase database : participants) {
                 require(
-                        participants.stream()
-                                .noneMatch(other -> other.participant().equals(database.participant())),
+                        seen.add(database.participant()),
                         "Two databases belong to \"" + database.participant() + "\". Name only the one that it uses.");
-                participants.add(database);
             }
             return run(participants);
-        }
-    }
-
-    private ParticipantDatabase open(DatabaseUrl url, SessionGroup sessions) {
-        try {
-            return ParticipantDatabase.of(sessions.open(url, tables.schema()));
-        } catch (SQLException e) {
-            throw Session.unreadable(url, e);
         }
     }
 

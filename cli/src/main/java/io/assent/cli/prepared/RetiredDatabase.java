@@ -34,14 +34,7 @@ public final class RetiredDatabase {
     /** Returns the one of the databases that belongs to the participant, or ends the command. */
     public static RetiredDatabase open(
             String participant, List<DatabaseUrl> urls, SessionGroup sessions, @Nullable String schema) {
-        List<ParticipantDatabase> all = new ArrayList<>();
-        for (DatabaseUrl url : urls) {
-            try {
-                all.add(ParticipantDatabase.of(sessions.open(ServerProbe.check(url.database(), url), schema)));
-            } catch (SQLException e) {
-                throw Session.unreadable(url, e);
-            }
-        }
+        List<ParticipantDatabase> all = ParticipantDatabase.openAll(urls, sessions, schema);
         List<ParticipantDatabase> own = all.stream()
                 .filter(each -> each.participant().equals(participant))
                 .toList();

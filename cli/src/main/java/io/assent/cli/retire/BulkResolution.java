@@ -1,5 +1,7 @@
 package io.assent.cli.retire;
 
+import io.assent.cli.output.Printer;
+import io.assent.cli.transactions.ResolutionClient;
 import io.assent.cli.client.Response;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.options.OperatorOptions;
@@ -23,22 +25,17 @@ final class BulkResolution {
 
     private static final int SENDERS = 32;
     private static final int PROGRESS_INTERVAL = 500;
-    private static final int AWAITS_CONFIRMATION = 202;
 
-    private final GlobalOptions options;
-    private final OperatorOptions operator;
-    private final String participant;
-    private final String reason;
+    private final ResolutionClient client;
+    private final Printer printer;
     private final Map<String, Outcome> resolved = new ConcurrentHashMap<>();
     private final Map<String, String> refused = new ConcurrentHashMap<>();
     private final AtomicInteger awaitingConfirmation = new AtomicInteger();
     private final AtomicInteger sent = new AtomicInteger();
 
-    BulkResolution(GlobalOptions options, OperatorOptions operator, String participant, String reason) {
-        this.options = options;
-        this.operator = operator;
-        this.participant = participant;
-        this.reason = reason;
+    BulkResolution(ResolutionClient client, Printer printer) {
+        this.client = client;
+        this.printer = printer;
     }
 
     /**
@@ -70,7 +67,7 @@ final class BulkResolution {
                 resolve(next.getKey(), next.getValue());
                 int count = sent.incrementAndGet();
                 if (count % PROGRESS_INTERVAL == 0) {
-                    options.printer().progress("Sent " + count + " of " + total + " resolutions.");
+                    printer.progress("Sent " + count + " of " + total + " resolutions.");
                 }
             }
         } finally {
@@ -80,11 +77,7 @@ final class BulkResolution {
 
     private void resolve(String id, Outcome state) {
         try {
-            Response response = operator.post(
-                    options.client(),
-                    Urls.expand(ApiPaths.TRANSACTION_RESOLUTION, id),
-                    by -> new ResolutionRequest(participant, state.name(), by, reason));
-            if (response.status() == AWAITS_CONFIRMATION) {
+            if (ResolutionClient.awaitsConfirmation(client.resolve(id, state.name()))) {
                 awaitingConfirmation.incrementAndGet();
             } else {
                 resolved.put(id, state);

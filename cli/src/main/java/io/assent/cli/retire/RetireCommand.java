@@ -1,5 +1,6 @@
 package io.assent.cli.retire;
 
+import io.assent.cli.transactions.ResolutionClient;
 import java.util.List;
 import java.util.ArrayList;
 import io.assent.cli.jdbc.DatabaseOptions;
@@ -83,7 +84,7 @@ public final class RetireCommand implements Callable<Integer> {
         left.putAll(stuck.others());
         warnings.addAll(stuck.warnings());
         int completed = plan(stuck);
-        BulkResolution resolution = new BulkResolution(options, operator, participant, reason);
+        BulkResolution resolution = new BulkResolution(new ResolutionClient(options.client(), operator, participant, reason), printer);
         if (!dryRun) {
             resolution.send(planned);
             left.putAll(resolution.refused());

@@ -22,8 +22,6 @@ import picocli.CommandLine.Parameters;
         description = "Record how a stuck branch ended. A branch that is still prepared then waits for you.")
 public final class ResolveCommand implements Callable<Integer> {
 
-    private static final int AWAITS_CONFIRMATION = 202;
-
     @Parameters(
             paramLabel = "ID",
             converter = TransactionIdConverter.class,
@@ -50,11 +48,8 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Response response = operator.post(
-                options.client(),
-                Urls.expand(ApiPaths.TRANSACTION_RESOLUTION, id),
-                by -> new ResolutionRequest(branch, outcome, by, reason));
-        if (response.status() == AWAITS_CONFIRMATION) {
+        Response response = new ResolutionClient(options.client(), operator, branch, reason).resolve(id, outcome);
+        if (ResolutionClient.awaitsConfirmation(response)) {
             ConfirmationView pending = response.as(ConfirmationView.class);
             options.printer()
                     .result(
