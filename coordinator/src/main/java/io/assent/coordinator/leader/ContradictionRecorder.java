@@ -103,11 +103,10 @@ final class ContradictionRecorder {
         TransactionId id = request.id();
         String participant = request.participant();
         Transaction view = reader().show(id);
-        OpenTransaction open = state().open(id);
         if (view == null || !lacksLateCommit(view, participant)) {
             warnIfExpired(id, participant);
             request.response().complete(done);
-        } else if (open != null && open.waitsFor(participant)) {
+        } else if (state().waitsFor(id, participant)) {
             // The resolution's last record would resolve this heuristic outcome too, so the request must be repeated.
             request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else {

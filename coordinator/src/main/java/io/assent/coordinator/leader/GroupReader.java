@@ -1,5 +1,6 @@
 package io.assent.coordinator.leader;
 
+import java.util.Optional;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.GroupState;
@@ -41,10 +42,15 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         if (status instanceof TransactionStatus.Open open) {
             return notes().complete(Transaction.of(open.transaction()));
         }
+        return finished(id).map(notes()::complete).orElse(null);
+    }
+
+    /** Returns the view that a transaction's outcome alone gives, if it has one. */
+    private Optional<Transaction> finished(TransactionId id) {
         OutcomeReader.Result outcome = OutcomeReader.read(state, table, id);
         return switch (outcome.status()) {
-            case COMMITTED, ABORTED -> notes().complete(Transaction.finished(id, outcome));
-            case PENDING, EXPIRED, NEVER_ISSUED -> null;
+            case COMMITTED, ABORTED -> Optional.of(Transaction.finished(id, outcome));
+            case PENDING, EXPIRED, NEVER_ISSUED -> Optional.empty();
         };
     }
 
@@ -102,9 +108,9 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
             return Stream.empty();
         }
         Stream<ListedTransaction> noted = notes().retained(MAX_LISTED_NOTES)
-                .map(stored -> stored.note().id())
-                .filter(id -> leaderTable.getOrRecent(id) == null && state.open(id) == null)
-                .flatMap(id -> Stream.ofNullable(show(id)))
+                .map(NoteRows.Stored::note)
+                .filter(note -> leaderTable.getOrRecent(note.id()) == null && state.open(note.id()) == null)
+                .flatMap(note -> finished(note.id()).map(note::addTo).stream())
                 .map(view -> toListed(view, () -> Situation.ended(view, List.of())));
         return Stream.concat(
                 leaderTable.recent().map(entry -> toListed(entry, () -> Situation.ended(entry.toView(), List.of()))),

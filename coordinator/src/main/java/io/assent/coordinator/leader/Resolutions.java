@@ -1,5 +1,6 @@
 package io.assent.coordinator.leader;
 
+import java.util.Optional;
 import io.assent.coordinator.leader.TransactionTable.Entry;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.coordinator.Phase;
@@ -36,24 +37,17 @@ final class Resolutions {
 
     /** Rejects a request that differs from the branch's resolution, and then returns true. */
     boolean rejectIfResolved(Request.Resolve request) {
+        String participant = request.resolution().participant();
         Transaction view = reader.show(request.id());
-        Transaction.Resolution earlier = view == null
-                ? null
-                : view.resolutionOf(request.resolution().participant()).orElse(null);
-        if (view == null
-                || earlier == null
-                || earlier.isRepeatedBy(request.resolution())
-                || (isStillOpen(request) && !isInFlight(request))) {
+        // A resolved branch is open if its leader has failed between two records, or it has since reported a heuristic.
+        if (view == null || (reader.state().waitsFor(request.id(), participant) && !isInFlight(request))) {
             return false;
         }
-        request.response().complete(new LeaderResponse.AlreadyResolved(earlier, view));
-        return true;
-    }
-
-    /** A resolved branch is open if its leader has failed between two records, or it has since reported a heuristic. */
-    private boolean isStillOpen(Request.Resolve request) {
-        OpenTransaction open = reader.state().open(request.id());
-        return open != null && open.waitsFor(request.resolution().participant());
+        Optional<LeaderResponse> rejection = view.resolutionOf(participant)
+                .map(earlier -> earlier.respondTo(request.resolution(), view))
+                .filter(LeaderResponse.AlreadyResolved.class::isInstance);
+        rejection.ifPresent(request.response()::complete);
+        return rejection.isPresent();
     }
 
     private boolean isInFlight(Request.Resolve request) {

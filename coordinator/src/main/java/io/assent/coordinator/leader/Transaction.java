@@ -106,7 +106,7 @@ public record Transaction(
         return resolutionOf(participant, resolutions);
     }
 
-    private static Optional<Resolution> resolutionOf(String participant, List<Resolution> resolutions) {
+    static Optional<Resolution> resolutionOf(String participant, List<Resolution> resolutions) {
         return resolutions.stream()
                 .filter(each -> each.participant().equals(participant))
                 .findFirst();
@@ -159,8 +159,15 @@ public record Transaction(
             return requestedBy == null ? operator : requestedBy + " and " + operator;
         }
 
+        /** Returns the response to a later resolution of the same branch, which changes nothing. */
+        public LeaderResponse respondTo(Group.Resolution request, Transaction transaction) {
+            return isRepeatedBy(request)
+                    ? new LeaderResponse.Shown(transaction, false)
+                    : new LeaderResponse.AlreadyResolved(this, transaction);
+        }
+
         /** Returns whether a request repeats this resolution, as the retry of one of its operators does. */
-        public boolean isRepeatedBy(Group.Resolution request) {
+        boolean isRepeatedBy(Group.Resolution request) {
             return outcome == request.outcome()
                     && (operator.equals(request.operator())
                             || request.operator().equals(requestedBy));

@@ -88,9 +88,6 @@ final class TransactionDriver {
 
     /** Applies a request to its transaction, and responds either immediately or once the request has taken effect. */
     void accept(TransactionTable.Entry entry, Request.OfTransaction request) {
-        if (request instanceof Request.Resolve resolve && resolutions.rejectIfResolved(resolve)) {
-            return; // Another operator's resolution was deferred too.
-        }
         Step step = entry.role().on(request.event(), context.now());
         boolean isNew = request instanceof Request.Enlist
                 && step.next().members().size() > entry.role().members().size();
@@ -133,7 +130,12 @@ final class TransactionDriver {
     void acceptDeferred(TransactionTable.Entry entry) {
         List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
         entry.deferred().clear();
-        deferred.forEach(request -> accept(entry, request));
+        for (Request.OfTransaction request : deferred) {
+            // Another operator's resolution may have been deferred too.
+            if (!(request instanceof Request.Resolve resolve && resolutions.rejectIfResolved(resolve))) {
+                accept(entry, request);
+            }
+        }
     }
 
     /** Queues an outcome again for each member whose fallback endpoint a repeated commit request has supplied. */

@@ -86,14 +86,10 @@ final class ResolutionController {
     /** Answers a request about a resolved branch, which must not wait for a second operator. */
     private static Optional<LeaderResponse> earlierResult(TransactionId id, Group.Resolution resolution, Group group) {
         Optional<Transaction.Resolution> stored = group.resolutionOf(id, resolution.participant());
-        Transaction view = group.show(id);
-        OpenTransaction open = group.state().open(id);
-        if (view == null || (open != null && open.waitsFor(resolution.participant()))) {
-            return Optional.empty();
-        }
-        return stored.map(earlier -> earlier.isRepeatedBy(resolution)
-                ? new LeaderResponse.Shown(view, false)
-                : new LeaderResponse.AlreadyResolved(earlier, view));
+        return group.state().waitsFor(id, resolution.participant())
+                ? Optional.empty()
+                : stored.flatMap(earlier ->
+                        Optional.ofNullable(group.show(id)).map(view -> earlier.respondTo(resolution, view)));
     }
 
     @GetMapping(ApiPaths.TRANSACTION_RESOLUTION)

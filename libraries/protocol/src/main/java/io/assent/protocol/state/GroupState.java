@@ -159,6 +159,12 @@ public class GroupState {
         return transactions.open(id);
     }
 
+    /** Returns whether a branch has yet to acknowledge a commit, or has an unresolved heuristic outcome. */
+    public boolean waitsFor(TransactionId id, String participant) {
+        OpenTransaction open = open(id);
+        return open != null && open.waitsFor(participant);
+    }
+
     /** Returns a page of the finished transactions, as {@link RetainedFacts#outcomes} does. */
     public NavigableMap<Horizon, TransactionStatus.Finished> outcomes(Horizon after, int limit) {
         return facts().outcomes(after, limit);
