@@ -74,7 +74,7 @@ final class CommitInquiries {
                 .filter(inquiry -> replies.stream().anyMatch(reply -> reportsCommit(reply, inquiry)))
                 .toList();
         for (Message inquiry : committed) {
-            TransactionTable.Entry entry = table.get(inquiry.transaction());
+            TransactionEntry entry = table.get(inquiry.transaction());
             if (entry != null) {
                 entry.markProven(inquiry.branch());
             }

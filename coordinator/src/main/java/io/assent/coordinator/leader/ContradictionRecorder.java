@@ -184,11 +184,11 @@ final class ContradictionRecorder {
     }
 
     private void stopSendingTo(TransactionId id, String participant) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         if (entry != null) {
             outbox.withdraw(entry.role(), participant::equals);
         }
-        TransactionTable.Entry unconfirmed = table.unconfirmedAborts().get(id);
+        TransactionEntry unconfirmed = table.unconfirmedAborts().get(id);
         if (unconfirmed != null) {
             table.unconfirmedAborts().confirm(unconfirmed, participant);
         }
@@ -196,7 +196,7 @@ final class ContradictionRecorder {
 
     /** Returns whether the state has a heuristic outcome of the branch, or this leader remembers its resolution. */
     private boolean isStored(LogRecord.HeuristicReported record) {
-        TransactionTable.Entry entry = table.getOrRecent(record.transaction());
+        TransactionEntry entry = table.getOrRecent(record.transaction());
         boolean resolved = entry != null
                 && entry.role().progress().heuristics().stream()
                         .anyMatch(
@@ -212,7 +212,7 @@ final class ContradictionRecorder {
     }
 
     private @Nullable Outcome outcomeOf(TransactionId id) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         if (entry != null) {
             return entry.role().outcome();
         }

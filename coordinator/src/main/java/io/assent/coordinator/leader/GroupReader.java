@@ -30,12 +30,12 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
     /** Returns this node's view of a transaction, or null if it has none. */
     @Nullable
     Transaction show(TransactionId id) {
-        TransactionTable.Entry entry = table == null ? null : table.get(id);
+        TransactionEntry entry = table == null ? null : table.get(id);
         if (entry != null) {
             return entry.beginResponse() == null ? entry.toView() : null;
         }
         TransactionStatus status = state.read(id);
-        TransactionTable.Entry recent = table == null ? null : table.recent(id);
+        TransactionEntry recent = table == null ? null : table.recent(id);
         if (recent != null && !(status instanceof TransactionStatus.Expired)) {
             return recent.toView();
         }
@@ -60,14 +60,14 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
 
     /** Returns the timeline that this leader has recorded for a transaction, or {@link Timeline#NONE}. */
     Timeline timeline(TransactionId id) {
-        TransactionTable.Entry entry = table == null ? null : table.getOrRecent(id);
+        TransactionEntry entry = table == null ? null : table.getOrRecent(id);
         return entry == null || entry.beginResponse() != null
                 ? Timeline.NONE
                 : entry.timeline().read();
     }
 
     OutcomeReader.Result outcome(TransactionId id) {
-        TransactionTable.Entry entry = table == null ? null : table.get(id);
+        TransactionEntry entry = table == null ? null : table.get(id);
         Outcome outcome = entry == null ? null : entry.role().outcome();
         if (entry == null || outcome == null) {
             return OutcomeReader.read(state, table, id);
@@ -91,7 +91,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         Stream<ListedTransaction> others = state.open().stream()
                 .filter(open -> !leaderTable.contains(open.id()))
                 .map(open -> {
-                    TransactionTable.Entry ended = leaderTable.recent(open.id());
+                    TransactionEntry ended = leaderTable.recent(open.id());
                     return ended == null
                             ? toListed(open, true)
                             : toListed(ended, () -> Situation.ended(ended.toView(), open.heuristics()));
@@ -117,11 +117,11 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
                 noted);
     }
 
-    private long phaseStartMillis(TransactionTable.Entry entry) {
+    private long phaseStartMillis(TransactionEntry entry) {
         return clock.millis() - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - entry.phaseSince());
     }
 
-    private static ListedTransaction toListed(TransactionTable.Entry entry, Supplier<Situation> situation) {
+    private static ListedTransaction toListed(TransactionEntry entry, Supplier<Situation> situation) {
         return new ListedTransaction(entry.role().id(), entry.bornAt(), situation);
     }
 

@@ -190,7 +190,7 @@ final class Handover {
      * Returns whether a request must go to the next leader because its transaction has been passed on. An enlistment or
      * a vote that only this leader knows about would abort the transaction.
      */
-    boolean redirects(TransactionTable.Entry entry, Request.OfTransaction request) {
+    boolean redirects(TransactionEntry entry, Request.OfTransaction request) {
         return stage != Stage.SERVING
                 && stage != Stage.DRAINING
                 && stage != Stage.POSTPONED
@@ -261,7 +261,7 @@ final class Handover {
     /** Returns the open transactions, except those for which the leader has already waited for the drain timeout. */
     private Stream<CoordinatorRole> awaited(long now) {
         return table.entries().stream()
-                .map(TransactionTable.Entry::role)
+                .map(TransactionEntry::role)
                 .filter(role -> now < slow.getOrDefault(role.id(), Long.MAX_VALUE));
     }
 
@@ -275,7 +275,7 @@ final class Handover {
     private void persistOpenTransactions() {
         enter(Stage.PASSING_ON);
         List<TransactionId> endangered = new ArrayList<>();
-        for (TransactionTable.Entry entry : List.copyOf(table.entries())) {
+        for (TransactionEntry entry : List.copyOf(table.entries())) {
             Step step = entry.role().handOver();
             if (step != null) {
                 driver.advance(entry, step);

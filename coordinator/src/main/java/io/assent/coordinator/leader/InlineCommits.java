@@ -43,14 +43,14 @@ final class InlineCommits {
     /** A COMMIT that a response has announced. */
     private static final class Withheld {
         final Offer offer;
-        final TransactionTable.Entry entry;
+        final TransactionEntry entry;
         final long dueAt;
 
         /** When the response was completed without the acknowledgement, in nanoseconds of the leader's clock. */
         @Nullable
         Long respondedAt;
 
-        Withheld(Offer offer, TransactionTable.Entry entry, long dueAt) {
+        Withheld(Offer offer, TransactionEntry entry, long dueAt) {
             this.offer = offer;
             this.entry = entry;
             this.dueAt = dueAt;
@@ -66,7 +66,7 @@ final class InlineCommits {
     }
 
     /** Notes an accepted commit request before its step is applied. A repeated one shows that the first has failed. */
-    void onRequest(TransactionTable.Entry entry, Request.Commit request) {
+    void onRequest(TransactionEntry entry, Request.Commit request) {
         end(request.id());
         Group.InlineCommit inline = request.inline();
         if (inline != null && entry.role().phase() == Phase.ACTIVE) {
@@ -75,7 +75,7 @@ final class InlineCommits {
     }
 
     /** Announces the message in the response if the initiator has offered that, and otherwise queues it for delivery. */
-    void send(TransactionTable.Entry entry, Message message, long now) {
+    void send(TransactionEntry entry, Message message, long now) {
         Offer offer = message instanceof Message.Commit ? offers.get(message.transaction()) : null;
         if (offer == null
                 || offer.response().isDone()
@@ -89,7 +89,7 @@ final class InlineCommits {
     }
 
     /** Completes the response of an initiator that acknowledges later, once only that acknowledgement is missing. */
-    void afterStep(TransactionTable.Entry entry, long nanos) {
+    void afterStep(TransactionEntry entry, long nanos) {
         CoordinatorRole role = entry.role();
         Withheld commit = withheld.get(role.id());
         if (commit == null) {

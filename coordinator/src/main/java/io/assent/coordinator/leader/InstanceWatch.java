@@ -62,7 +62,7 @@ final class InstanceWatch implements Delivery.Listener {
         nextCheckAt = now + CHECK_MILLIS;
         Map<BranchKey, WatchedBranch> previous = watched;
         watched = new HashMap<>();
-        for (TransactionTable.Entry entry : table.entries()) {
+        for (TransactionEntry entry : table.entries()) {
             for (Member member : entry.role().members()) {
                 if (entry.role().dependsOnInstanceOf(member)) {
                     BranchKey key = new BranchKey(entry.role().id(), member.participant());
@@ -76,7 +76,7 @@ final class InstanceWatch implements Delivery.Listener {
         previous.values().forEach(this::forgetInquiry);
     }
 
-    private void check(TransactionTable.Entry entry, Member member, WatchedBranch branch, long now) {
+    private void check(TransactionEntry entry, Member member, WatchedBranch branch, long now) {
         String holder = HeldBranches.holderOf(member);
         String instance = holder == null ? member.endpoint() : holder;
         String problem =

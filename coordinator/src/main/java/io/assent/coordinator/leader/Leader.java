@@ -140,7 +140,7 @@ final class Leader {
         protocols.retire();
         instances.retire();
         handover.releaseHeld();
-        table.entries().forEach(TransactionTable.Entry::abandon);
+        table.entries().forEach(TransactionEntry::abandon);
     }
 
     /**
@@ -151,7 +151,7 @@ final class Leader {
      */
     boolean runIteration() {
         long now = context.now();
-        for (TransactionTable.Entry due = table.pollExpiredTimer(now); due != null; due = table.pollExpiredTimer(now)) {
+        for (TransactionEntry due = table.pollExpiredTimer(now); due != null; due = table.pollExpiredTimer(now)) {
             driver.advance(due, due.role().on(new CoordinatorEvent.TimerFired(outbox.collectVoteProblems(due)), now));
         }
         for (int i = 0; i < MAX_ADOPTIONS_PER_ITERATION && transactionsToAdopt.hasNext(); i++) {
@@ -240,7 +240,7 @@ final class Leader {
         if (!(record instanceof LogRecord.OfTransaction ofTransaction)) {
             return;
         }
-        TransactionTable.Entry entry = table.findAffectedBy(ofTransaction);
+        TransactionEntry entry = table.findAffectedBy(ofTransaction);
         waiters.completeEnlistment(record, result, entry);
         if (entry != null) {
             resolutions.addToTimeline(record, result, entry);
@@ -255,7 +255,7 @@ final class Leader {
         }
     }
 
-    private void handleApplied(TransactionTable.Entry entry, LogRecord.OfTransaction record, ApplyResult result) {
+    private void handleApplied(TransactionEntry entry, LogRecord.OfTransaction record, ApplyResult result) {
         CompletableFuture<LeaderResponse> beginResponse = entry.beginResponse();
         entry.setBeginResponse(null);
         OpenTransaction open = state().open(record.transaction());
@@ -268,7 +268,7 @@ final class Leader {
     void handle(Notification.OfTable notification) {
         switch (notification) {
             case Notification.Replied replied -> {
-                TransactionTable.Entry entry = table.get(replied.message().transaction());
+                TransactionEntry entry = table.get(replied.message().transaction());
                 if (entry != null) {
                     driver.onReply(entry, replied.message(), replied.reply());
                     if (replied.reply() instanceof Reply.Expired) {
@@ -281,7 +281,7 @@ final class Leader {
             }
             case Notification.Failed failed -> {
                 TransactionId id = failed.message().transaction();
-                TransactionTable.Entry entry = table.contains(id)
+                TransactionEntry entry = table.contains(id)
                         ? table.get(id)
                         : table.unconfirmedAborts().get(id);
                 if (entry != null) {
@@ -300,7 +300,7 @@ final class Leader {
      * Handles an EXPIRED reply. It is legitimate if the log has already finished the transaction. Otherwise the
      * participant has forgotten an unfinished transaction, which is logged as an error.
      */
-    private void handleExpiredReply(TransactionTable.Entry entry, Message message) {
+    private void handleExpiredReply(TransactionEntry entry, Message message) {
         refreshStatus(entry);
         boolean unexpected = message instanceof Message.Prepare
                 || message instanceof Message.PreCommit
@@ -320,7 +320,7 @@ final class Leader {
      * Checks the applied state of a transaction whose participants are still being contacted. Records that an earlier
      * leader had in flight may have finished it already (L7).
      */
-    private void refreshStatus(TransactionTable.Entry entry) {
+    private void refreshStatus(TransactionEntry entry) {
         CoordinatorRole role = entry.role();
         if (!isContactingParticipants(role.phase())) {
             return;
@@ -415,7 +415,7 @@ final class Leader {
                 key,
                 digest == null ? null : digest.value());
         Step step = protocol.begin(origin);
-        TransactionTable.Entry entry = table.addIssued(
+        TransactionEntry entry = table.addIssued(
                 step.next(), begin.description(), key == null ? null : request.response(), context.nanos());
         entry.timeline().add(now, Timeline.Type.BEGUN, null, null);
         driver.advance(entry, step);
@@ -462,11 +462,11 @@ final class Leader {
                 }
             });
         }
-        TransactionTable.Entry entry = table.get(request.id());
+        TransactionEntry entry = table.get(request.id());
         OpenTransaction open = entry == null ? state().open(request.id()) : null;
         if (open != null) {
             // A transaction that this leader has finished remains open in the log only for a heuristic outcome.
-            TransactionTable.Entry ended = table.recent(request.id());
+            TransactionEntry ended = table.recent(request.id());
             entry = ended == null ? driver.adopt(open) : ended;
         }
         if (entry == null && !(request instanceof Request.Enlist)) {

@@ -44,13 +44,13 @@ public final class LeaderAccess {
 
     /** Returns the role of a transaction in the leader's table, or null if it is not there. */
     public @Nullable CoordinatorRole role(TransactionId id) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         return entry == null ? null : entry.role();
     }
 
     /** Executes a step of a transaction. Does nothing if the transaction is no longer in the leader's table. */
     public void advance(Step step) {
-        TransactionTable.Entry entry = table.get(step.next().id());
+        TransactionEntry entry = table.get(step.next().id());
         if (entry != null) {
             driver.advance(entry, step);
         }

@@ -1,7 +1,6 @@
 package io.assent.coordinator.leader;
 
 import io.assent.coordinator.leader.NoteRows.Stored;
-import io.assent.coordinator.leader.TransactionTable.Entry;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Phase;
@@ -45,7 +44,7 @@ final class NoteKeeper {
     /** The horizon up to which the deletion of all notes has been requested. */
     private Horizon deletedUpTo = Horizon.NONE;
 
-    private record Write(Entry entry, @Nullable Stored after) {}
+    private record Write(TransactionEntry entry, @Nullable Stored after) {}
 
     NoteKeeper(GroupState state, TransactionTable table, AppendPipeline pipeline) {
         this.state = state;
@@ -58,11 +57,11 @@ final class NoteKeeper {
     }
 
     /** Updates the note of a transaction that is about to append a record, so that one log entry has both. */
-    void beforeAppend(Entry entry) {
+    void beforeAppend(TransactionEntry entry) {
         update(entry, entry.description().hasLabels());
     }
 
-    void markStuck(Entry entry) {
+    void markStuck(TransactionEntry entry) {
         if (!entry.isStuck() && entry.role().phase() != Phase.ACTIVE) {
             entry.markStuck();
             update(entry);
@@ -70,11 +69,11 @@ final class NoteKeeper {
     }
 
     /** Appends the change, if any, that gives the transaction the note that it needs now. */
-    void update(Entry entry) {
+    void update(TransactionEntry entry) {
         update(entry, false);
     }
 
-    private void update(Entry entry, boolean creates) {
+    private void update(TransactionEntry entry, boolean creates) {
         Stored before = entry.note();
         TransactionNote wanted = wantedNote(entry, creates);
         if (Objects.equals(wanted, before == null ? null : before.note())) {
@@ -89,7 +88,7 @@ final class NoteKeeper {
         }
     }
 
-    private @Nullable TransactionNote wantedNote(Entry entry, boolean creates) {
+    private @Nullable TransactionNote wantedNote(TransactionEntry entry, boolean creates) {
         CoordinatorRole role = entry.role();
         Stored current = entry.note();
         if (!role.progress().heuristics().isEmpty()

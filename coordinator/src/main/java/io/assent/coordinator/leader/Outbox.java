@@ -94,7 +94,7 @@ final class Outbox implements Delivery.Listener {
     }
 
     private boolean awaitsVote(Message.Prepare prepare) {
-        TransactionTable.Entry entry = table.get(prepare.transaction());
+        TransactionEntry entry = table.get(prepare.transaction());
         return entry != null
                 && entry.role().pendingMessages().stream()
                         .anyMatch(pending -> pending instanceof Message.Prepare
@@ -109,7 +109,7 @@ final class Outbox implements Delivery.Listener {
      * @param aborted the view of the transaction that was returned to the initiator
      */
     void abortUnenlisted(List<CommitMember> reportedBranches, Transaction aborted) {
-        TransactionTable.Entry entry = table.get(aborted.id());
+        TransactionEntry entry = table.get(aborted.id());
         List<Member> members = entry == null ? List.of() : entry.role().members();
         for (CommitMember branch : reportedBranches) {
             String endpoint = branch.endpoint();
@@ -133,7 +133,7 @@ final class Outbox implements Delivery.Listener {
      * Returns the known reasons why members have not voted, by participant, and records each as the branch's last
      * error. A current endpoint problem takes precedence over an earlier message failure.
      */
-    Map<String, String> collectVoteProblems(TransactionTable.Entry entry) {
+    Map<String, String> collectVoteProblems(TransactionEntry entry) {
         Map<String, String> problems = new HashMap<>();
         for (Transaction.Branch branch : entry.toView().branches()) {
             String endpoint = branch.endpoint();
@@ -187,7 +187,7 @@ final class Outbox implements Delivery.Listener {
 
     /** Queues the outstanding messages of the transactions that found this endpoint's queue full. */
     void requeueBacklog(String endpoint) {
-        for (TransactionTable.Entry entry : table.takeBacklog(endpoint, MAX_REQUEUED)) {
+        for (TransactionEntry entry : table.takeBacklog(endpoint, MAX_REQUEUED)) {
             CoordinatorRole role = entry.role();
             for (Message message : role.pendingMessages()) {
                 role.member(message.branch())

@@ -47,7 +47,7 @@ final class PauseDriver implements PauseQueue.Host {
     private final CommitInquiries inquiries;
 
     /** The transactions whose commit requests the current pause has deferred. */
-    private final Set<TransactionTable.Entry> held = new LinkedHashSet<>();
+    private final Set<TransactionEntry> held = new LinkedHashSet<>();
 
     /** The causes that have ended the latest confirmed pauses, by key. */
     private final SequencedMap<Long, BrokenPause> endings = new LinkedHashMap<>();
@@ -107,7 +107,7 @@ final class PauseDriver implements PauseQueue.Host {
     }
 
     /** Returns whether the request that has caused this step must be deferred until the pause ends, and notes that. */
-    boolean holds(TransactionTable.Entry entry, Step step) {
+    boolean holds(TransactionEntry entry, Step step) {
         boolean holds = queue.holds(entry.role(), step.next());
         if (holds && held.add(entry)) {
             entry.markHeld(context.nanos());
@@ -153,24 +153,24 @@ final class PauseDriver implements PauseQueue.Host {
 
     @Override
     public @Nullable CoordinatorRole role(TransactionId id) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         return entry == null ? null : entry.role();
     }
 
     @Override
     public Stream<CoordinatorRole> recent() {
-        return table.recent().limit(MAX_RECENT).map(TransactionTable.Entry::role);
+        return table.recent().limit(MAX_RECENT).map(TransactionEntry::role);
     }
 
     @Override
     public long millisInCommit(TransactionId id) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         return entry == null ? 0 : TimeUnit.NANOSECONDS.toMillis(context.nanos() - entry.commitSince());
     }
 
     @Override
     public Set<String> proven(TransactionId id) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         return entry == null ? Set.of() : entry.proven();
     }
 
@@ -195,7 +195,7 @@ final class PauseDriver implements PauseQueue.Host {
                 endings.pollFirstEntry();
             }
         }
-        List<TransactionTable.Entry> entries = List.copyOf(held);
+        List<TransactionEntry> entries = List.copyOf(held);
         held.clear();
         entries.forEach(driver::acceptDeferred);
     }

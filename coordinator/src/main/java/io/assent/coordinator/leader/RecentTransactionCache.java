@@ -19,12 +19,12 @@ final class RecentTransactionCache {
 
     private final int limit;
     private final long maxBytes;
-    private final Map<TransactionId, TransactionTable.Entry> byId = new ConcurrentHashMap<>();
+    private final Map<TransactionId, TransactionEntry> byId = new ConcurrentHashMap<>();
     private final Deque<Cached> newestFirst = new ConcurrentLinkedDeque<>();
     private int size;
     private long bytes;
 
-    private record Cached(TransactionTable.Entry entry, int bytes) {}
+    private record Cached(TransactionEntry entry, int bytes) {}
 
     RecentTransactionCache(int limit) {
         this(limit, HeapShare.RECENT_TRANSACTIONS.bytes());
@@ -36,7 +36,7 @@ final class RecentTransactionCache {
     }
 
     /** Adds a transaction, and evicts the oldest ones while a limit is exceeded. */
-    void add(TransactionTable.Entry entry) {
+    void add(TransactionEntry entry) {
         Cached cached = new Cached(entry, TransactionSize.of(entry));
         byId.put(entry.role().id(), entry);
         newestFirst.addFirst(cached);
@@ -60,12 +60,12 @@ final class RecentTransactionCache {
         bytes -= oldest.bytes();
     }
 
-    TransactionTable.@Nullable Entry get(TransactionId id) {
+    @Nullable TransactionEntry get(TransactionId id) {
         return byId.get(id);
     }
 
     /** Streams the cached transactions, newest first. Transactions added concurrently may be missing. */
-    Stream<TransactionTable.Entry> newestFirst() {
+    Stream<TransactionEntry> newestFirst() {
         return newestFirst.stream().map(Cached::entry);
     }
 }

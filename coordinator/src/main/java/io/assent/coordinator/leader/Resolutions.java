@@ -1,7 +1,6 @@
 package io.assent.coordinator.leader;
 
 import java.util.Optional;
-import io.assent.coordinator.leader.TransactionTable.Entry;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.state.ApplyResult;
@@ -65,8 +64,8 @@ final class Resolutions {
      * @return false if the request is another kind of resolution
      */
     boolean confirmRollback(Request.Resolve request) {
-        Entry entry = table.get(request.id());
-        Entry aborted = entry != null && entry.role().phase() == Phase.ABORTING
+        TransactionEntry entry = table.get(request.id());
+        TransactionEntry aborted = entry != null && entry.role().phase() == Phase.ABORTING
                 ? entry
                 : table.unconfirmedAborts().get(request.id());
         if (aborted == null
@@ -93,7 +92,7 @@ final class Resolutions {
     }
 
     /** Records a resolution for which the transaction's role is about to append a record. */
-    void await(Entry entry, LogRecord record, Request.Resolve request) {
+    void await(TransactionEntry entry, LogRecord record, Request.Resolve request) {
         record(entry, request);
         pendingByRecord.put(record, request);
         if (!(record instanceof LogRecord.HeuristicReported)) { // A heuristic report is audited in its second step.
@@ -101,7 +100,7 @@ final class Resolutions {
         }
     }
 
-    private void record(Entry entry, Request.Resolve request) {
+    private void record(TransactionEntry entry, Request.Resolve request) {
         Group.Resolution given = request.resolution();
         if (entry.toView()
                 .resolutionOf(given.participant())
@@ -118,7 +117,7 @@ final class Resolutions {
     }
 
     /** Adds a resolution to the timeline once its final record has been applied. */
-    void addToTimeline(LogRecord record, ApplyResult result, Entry entry) {
+    void addToTimeline(LogRecord record, ApplyResult result, TransactionEntry entry) {
         Request.Resolve request = pendingByRecord.get(record);
         if (request != null
                 && result instanceof ApplyResult.Known
@@ -127,7 +126,7 @@ final class Resolutions {
         }
     }
 
-    private void addToTimeline(Entry entry, Request.Resolve request) {
+    private void addToTimeline(TransactionEntry entry, Request.Resolve request) {
         entry.toView()
                 .resolutionOf(request.resolution().participant())
                 .ifPresent(resolution -> entry.timeline()

@@ -56,7 +56,7 @@ final class ResponseWaiters {
      * Completes the enlistment that is waiting for this record, if any. If the record did not take effect, the response
      * is {@code LEADER_CHANGED}, so that the caller retries.
      */
-    void completeEnlistment(LogRecord record, ApplyResult result, TransactionTable.@Nullable Entry entry) {
+    void completeEnlistment(LogRecord record, ApplyResult result, @Nullable TransactionEntry entry) {
         if (enlistments.remove(record) instanceof Enlistment(var isNew, var response)) {
             response.complete(
                     entry != null && result == ApplyResult.Known.APPLIED
@@ -71,7 +71,7 @@ final class ResponseWaiters {
     }
 
     /** Completes the waiters whose condition is met by the transaction's current phase. */
-    void completeReached(TransactionTable.Entry entry) {
+    void completeReached(TransactionEntry entry) {
         List<Waiter> list = waiters.get(entry.role().id());
         if (list == null) {
             return;
@@ -89,20 +89,20 @@ final class ResponseWaiters {
     }
 
     /** Completes the remaining waiters of a transaction that is leaving the table with {@code LEADER_CHANGED}. */
-    void drop(TransactionTable.Entry entry) {
+    void drop(TransactionEntry entry) {
         List<Waiter> list = waiters.remove(entry.role().id());
         if (list != null) {
             list.forEach(waiter -> waiter.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
         }
     }
 
-    private static LeaderResponse toResponse(TransactionTable.Entry entry) {
+    private static LeaderResponse toResponse(TransactionEntry entry) {
         return entry.role().phase() == Phase.EXPIRED
                 ? LeaderResponse.Plain.EXPIRED
                 : new LeaderResponse.Shown(entry.toView(), false);
     }
 
-    private static boolean isSatisfied(TransactionTable.Entry entry, Group.Await await) {
+    private static boolean isSatisfied(TransactionEntry entry, Group.Await await) {
         return switch (entry.role().phase()) {
             case COMMITTED, RECORDING, ABORTING, ABORTED -> true;
             // Acceptors forget a transaction long before the log does (Q9), so the caller must retry and read the log.

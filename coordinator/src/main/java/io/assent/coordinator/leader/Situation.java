@@ -46,7 +46,7 @@ public record Situation(
     }
 
     /** Describes a transaction in the leader's table. */
-    static Situation of(TransactionTable.Entry entry, long phaseSince) {
+    static Situation of(TransactionEntry entry, long phaseSince) {
         CoordinatorRole role = entry.role();
         Waits waits = waitReason(role);
         return new Situation(

@@ -19,7 +19,7 @@ final class StateResponses {
     }
 
     /** Returns the response to a begin request with an idempotency key, given the result of applying its record. */
-    LeaderResponse forKeyedBegin(TransactionTable.Entry entry, ApplyResult result) {
+    LeaderResponse forKeyedBegin(TransactionEntry entry, ApplyResult result) {
         return switch (result) {
             case ApplyResult.KeyOf other -> forDuplicateBegin(other.transaction(), other.sameDigest());
             case ApplyResult.OwnedBy owner -> LeaderResponse.Plain.LEADER_CHANGED;

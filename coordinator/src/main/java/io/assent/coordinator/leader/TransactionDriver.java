@@ -87,7 +87,7 @@ final class TransactionDriver {
     }
 
     /** Applies a request to its transaction, and responds either immediately or once the request has taken effect. */
-    void accept(TransactionTable.Entry entry, Request.OfTransaction request) {
+    void accept(TransactionEntry entry, Request.OfTransaction request) {
         Step step = entry.role().on(request.event(), context.now());
         boolean isNew = request instanceof Request.Enlist
                 && step.next().members().size() > entry.role().members().size();
@@ -127,7 +127,7 @@ final class TransactionDriver {
     }
 
     /** Applies a transaction's deferred requests in their order. Those that must still wait are deferred again. */
-    void acceptDeferred(TransactionTable.Entry entry) {
+    void acceptDeferred(TransactionEntry entry) {
         List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
         entry.deferred().clear();
         for (Request.OfTransaction request : deferred) {
@@ -152,7 +152,7 @@ final class TransactionDriver {
 
     /** Applies an initiator's acknowledgement as the reply to the COMMIT that its branch is owed, if there is one. */
     void acknowledge(TransactionId id, String participant) {
-        TransactionTable.Entry entry = table.get(id);
+        TransactionEntry entry = table.get(id);
         if (entry == null) {
             return;
         }
@@ -165,24 +165,24 @@ final class TransactionDriver {
     }
 
     /** Applies a branch's reply to a message. */
-    void onReply(TransactionTable.Entry entry, Message message, Reply reply) {
+    void onReply(TransactionEntry entry, Message message, Reply reply) {
         entry.recordAttempt(message.branch(), null);
         advance(entry, entry.role().on(new CoordinatorEvent.Replied(message, reply), context.now()));
     }
 
     /** Applies a reply about a transaction that has left the table, and may still wait for a rollback. */
     void onLateReply(Message message, Reply reply) {
-        TransactionTable.Entry confirmed = table.unconfirmedAborts().onReply(message, reply, context.now());
+        TransactionEntry confirmed = table.unconfirmedAborts().onReply(message, reply, context.now());
         if (confirmed != null) {
             notes.update(confirmed);
         }
     }
 
     /** Adopts a transaction that an earlier leader left open in the log. */
-    TransactionTable.Entry adopt(OpenTransaction open) {
+    TransactionEntry adopt(OpenTransaction open) {
         long deadline = open.isTerminal() ? open.deadline() : open.deadlineAt(context.now());
         Step step = protocols.of(open.id().protocol()).adopt(open, origin(open.id(), open.createdAt(), deadline));
-        TransactionTable.Entry entry = inherit(step.next());
+        TransactionEntry entry = inherit(step.next());
         if (open.phase() == OpenTransaction.Phase.ABORTED && entry.toView().hasUnknownCause()) {
             // The role takes the change of leader for the reason.
             entry.inherit(TransactionNote.of(notes.rows().complete(Transaction.of(open)), true));
@@ -191,8 +191,8 @@ final class TransactionDriver {
     }
 
     /** Creates the entry of another leader's transaction, with the details of its note. */
-    private TransactionTable.Entry inherit(CoordinatorRole role) {
-        TransactionTable.Entry entry = new TransactionTable.Entry(role, Transaction.Description.NONE, context.nanos());
+    private TransactionEntry inherit(CoordinatorRole role) {
+        TransactionEntry entry = new TransactionEntry(role, Transaction.Description.NONE, context.nanos());
         NoteRows.Stored stored = notes.rows().find(role.id());
         if (stored != null) {
             entry.inherit(stored.note());
@@ -209,7 +209,7 @@ final class TransactionDriver {
         notes.rows().unconfirmed(Integer.MAX_VALUE).toList().reversed().forEach(stored -> {
             TransactionNote note = stored.note();
             OpenTransaction open = context.log().state().open(note.id());
-            TransactionTable.Entry entry =
+            TransactionEntry entry =
                     inherit(UnconfirmedAborts.roleOf(note, open, origin(note.id(), note.createdAt(), note.deadline())));
             table.addAborted(entry);
             notes.update(entry);
@@ -220,7 +220,7 @@ final class TransactionDriver {
      * Starts recovering a transaction that an earlier leader may have left without a log record. Returns null if there
      * is nothing to recover, the transaction is already in the table, or recovery cannot start now.
      */
-    TransactionTable.@Nullable Entry recover(TransactionId id) {
+    @Nullable TransactionEntry recover(TransactionId id) {
         boolean admissible = !table.contains(id)
                 && table.size() < context.settings().limits().openTransactions();
         Step step = admissible ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;
@@ -231,7 +231,7 @@ final class TransactionDriver {
         return new Origin(id, table.term(), context.settings().intent(), createdAt, deadline, null, null);
     }
 
-    private TransactionTable.Entry registerAdopted(TransactionTable.Entry entry, Step step, String loggedPhase) {
+    private TransactionEntry registerAdopted(TransactionEntry entry, Step step, String loggedPhase) {
         TransactionId id = step.next().id();
         table.addAdopted(entry);
         entry.timeline().add(context.now(), Timeline.Type.ADOPTED, null, loggedPhase);
@@ -250,13 +250,13 @@ final class TransactionDriver {
     }
 
     /** Executes a step, records it in the timeline and publishes the new events. */
-    void advance(TransactionTable.Entry entry, Step step) {
+    void advance(TransactionEntry entry, Step step) {
         TimelineRecorder.recordStep(entry.timeline(), entry.role(), step, context.now());
         applyStep(entry, step);
         entry.publishEvents(context.settings().live());
     }
 
-    private void applyStep(TransactionTable.Entry entry, Step step) {
+    private void applyStep(TransactionEntry entry, Step step) {
         Phase before = entry.role().phase();
         CoordinatorRole next = step.next();
         entry.setRole(next, context.now());
@@ -289,7 +289,7 @@ final class TransactionDriver {
         }
     }
 
-    private void recordDurations(TransactionTable.Entry entry, Phase left) {
+    private void recordDurations(TransactionEntry entry, Phase left) {
         Observer observer = context.settings().observer();
         long now = inlineCommits.endOfPhase(entry.role().id(), context.nanos());
         observer.left(left, entry.restartPhaseTimer(now));
@@ -301,7 +301,7 @@ final class TransactionDriver {
         }
     }
 
-    private void evict(TransactionTable.Entry entry) {
+    private void evict(TransactionEntry entry) {
         waiters.completeReached(entry);
         waiters.drop(entry);
         inlineCommits.end(entry.role().id());

@@ -23,7 +23,7 @@ public final class TransactionSize {
         return total;
     }
 
-    static int of(TransactionTable.Entry entry) {
+    static int of(TransactionEntry entry) {
         int total = of(entry.description(), entry.role().reason());
         for (Member member : entry.role().members()) {
             total += ofBranch(member.endpoint(), member.fallbackEndpoint());

@@ -39,13 +39,13 @@ final class UnconfirmedAborts {
     private static final long RESEND_MILLIS = 10_000;
     private static final Logger LOG = LoggerFactory.getLogger(UnconfirmedAborts.class);
 
-    private final Map<TransactionId, TransactionTable.Entry> entries = new ConcurrentHashMap<>();
+    private final Map<TransactionId, TransactionEntry> entries = new ConcurrentHashMap<>();
     private final Map<String, Integer> countByEndpoint = new HashMap<>();
     private final HeapAllowance heap = new HeapAllowance(HeapShare.UNCONFIRMED_ABORTS.bytes());
     private long nextResendAt;
 
     /** Adds an aborted transaction if it has unconfirmed branches and the limits allow it. */
-    void add(TransactionTable.Entry entry) {
+    void add(TransactionEntry entry) {
         TransactionId id = entry.role().id();
         List<Member> members = unconfirmed(entry);
         boolean wanted =
@@ -90,7 +90,7 @@ final class UnconfirmedAborts {
                 origin, members, abort.reason(), new Acknowledgements(ended, heuristics, heuristics.size()));
     }
 
-    private static List<Member> unconfirmed(TransactionTable.Entry entry) {
+    private static List<Member> unconfirmed(TransactionEntry entry) {
         CoordinatorRole role = entry.role();
         return role.members().stream()
                 .filter(m -> m.vote() != Vote.NO
@@ -101,11 +101,11 @@ final class UnconfirmedAborts {
                 .toList();
     }
 
-    TransactionTable.@Nullable Entry get(TransactionId id) {
+    @Nullable TransactionEntry get(TransactionId id) {
         return entries.get(id);
     }
 
-    Collection<TransactionTable.Entry> entries() {
+    Collection<TransactionEntry> entries() {
         return entries.values();
     }
 
@@ -115,7 +115,7 @@ final class UnconfirmedAborts {
             return;
         }
         nextResendAt = now + RESEND_MILLIS;
-        for (TransactionTable.Entry entry : entries.values()) {
+        for (TransactionEntry entry : entries.values()) {
             CoordinatorRole role = entry.role();
             unconfirmed(entry)
                     .forEach(m -> outbox.add(
@@ -126,8 +126,8 @@ final class UnconfirmedAborts {
     }
 
     /** Processes a reply for a transaction that is no longer in the table, and returns its entry if that has changed. */
-    TransactionTable.@Nullable Entry onReply(Message message, Reply reply, long now) {
-        TransactionTable.Entry entry = entries.get(message.transaction());
+    @Nullable TransactionEntry onReply(Message message, Reply reply, long now) {
+        TransactionEntry entry = entries.get(message.transaction());
         // A heuristic outcome is no confirmation. ContradictionRecorder ends the wait when it logs the outcome.
         if (entry == null
                 || !(message instanceof Message.Abort)
@@ -142,7 +142,7 @@ final class UnconfirmedAborts {
     }
 
     /** Records that a branch of an aborted transaction has rolled back. Returns false if it was not unconfirmed. */
-    boolean confirm(TransactionTable.Entry entry, String participant) {
+    boolean confirm(TransactionEntry entry, String participant) {
         List<Member> members = unconfirmed(entry);
         Member member =
                 entry.role().member(participant).filter(members::contains).orElse(null);

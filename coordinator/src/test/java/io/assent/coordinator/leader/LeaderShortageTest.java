@@ -74,7 +74,7 @@ class LeaderShortageTest {
     @Test
     void theCacheOfFinishedTransactionsEvictsTheOldestAtItsSizeLimit() {
         RecentTransactionCache cache = new RecentTransactionCache(100, 25_000);
-        List<TransactionTable.Entry> large = Stream.generate(() -> abortWithLabel("x".repeat(10_000)))
+        List<TransactionEntry> large = Stream.generate(() -> abortWithLabel("x".repeat(10_000)))
                 .limit(3)
                 .toList();
 
@@ -92,21 +92,21 @@ class LeaderShortageTest {
         TransactionTable table = new TransactionTable(1, LeaderFixture.LIMITS);
         table.addToBacklog(LeaderFixture.ENDPOINT, id);
 
-        table.remove(new TransactionTable.Entry(role, Transaction.Description.NONE, 0));
+        table.remove(new TransactionEntry(role, Transaction.Description.NONE, 0));
 
         // The backlog skips IDs that are not in the table, so add the transaction again to see a leftover.
-        table.addAdopted(new TransactionTable.Entry(role, Transaction.Description.NONE, 0));
+        table.addAdopted(new TransactionEntry(role, Transaction.Description.NONE, 0));
         assertThat(table.takeBacklog(LeaderFixture.ENDPOINT, 1)).isEmpty();
     }
 
-    private TransactionTable.Entry abortWithLabel(String value) {
+    private TransactionEntry abortWithLabel(String value) {
         var description = new Transaction.Description(null, null, Map.of("label", value));
         TransactionId id = transactionOf(
                         fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, description, null, null)))
                 .id();
         var _ = fixture.abort(id);
         fixture.applyAll();
-        TransactionTable.Entry entry = fixture.leader.table().recent(id);
+        TransactionEntry entry = fixture.leader.table().recent(id);
         assertThat(entry).isNotNull();
         return entry;
     }
