@@ -112,12 +112,9 @@ public record Transaction(
                 .findFirst();
     }
 
-    /** Returns whether the transaction has aborted, and this node has at most inferred a reason from its absence. */
+    /** Returns whether the transaction has aborted, and this node does not know why. */
     public boolean hasUnknownCause() {
-        boolean inferred = reason != null
-                && createdAt == 0
-                && (reason.code() == AbortReason.Code.COORDINATOR_LOST || reason.code() == AbortReason.Code.PRESUMED);
-        return outcome == Outcome.ABORTED && (reason == null || inferred);
+        return outcome == Outcome.ABORTED && (reason == null || reason.code() == AbortReason.Code.PRESUMED);
     }
 
     /** The state of a transaction. The constant names are part of the API. */

@@ -182,12 +182,7 @@ final class TransactionDriver {
     TransactionEntry adopt(OpenTransaction open) {
         long deadline = open.isTerminal() ? open.deadline() : open.deadlineAt(context.now());
         Step step = protocols.of(open.id().protocol()).adopt(open, origin(open.id(), open.createdAt(), deadline));
-        TransactionEntry entry = inherit(step.next());
-        if (open.phase() == OpenTransaction.Phase.ABORTED && entry.toView().hasUnknownCause()) {
-            // The role takes the change of leader for the reason.
-            entry.inherit(TransactionNote.of(notes.rows().complete(Transaction.of(open)), true));
-        }
-        return registerAdopted(entry, step, open.phase().name());
+        return registerAdopted(inherit(step.next()), step, open.phase().name());
     }
 
     /** Creates the entry of another leader's transaction, with the details of its note. */

@@ -60,7 +60,7 @@ final class TransactionEntry {
     }
 
     void setRole(CoordinatorRole next, long now) {
-        if (abortedAt == 0 && next.outcome() == Outcome.ABORTED) {
+        if (role.outcome() == null && next.outcome() == Outcome.ABORTED) {
             abortedAt = now;
         }
         role = next;

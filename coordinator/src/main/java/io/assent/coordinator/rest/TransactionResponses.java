@@ -89,7 +89,7 @@ final class TransactionResponses {
             case LeaderResponse.Plain plain -> fromPlainResult(plain, id, group, path);
             case LeaderResponse.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
             case LeaderResponse.Rejected(var rejection, var transaction) ->
-                Optional.of(problem(problemOf(rejection, transaction).about(transaction.id()), group, path));
+                Optional.of(problem(problemOf(rejection, forInitiator(transaction, group)).about(transaction.id()), group, path));
             case LeaderResponse.AlreadyResolved(var earlier, var transaction) ->
                 Optional.of(problem(alreadyResolved(earlier, transaction), group, path));
             case LeaderResponse.KeyAtHome home -> Optional.of(redirect(home.group(), path));
@@ -263,12 +263,25 @@ final class TransactionResponses {
     }
 
     /** Creates the response to a commit or abort request. Status 202 always means that the outcome is not yet known. */
-    ResponseEntity<?> fromOutcome(Outcome requested, Transaction transaction, Group group, String path) {
+    ResponseEntity<?> fromOutcome(Outcome requested, Transaction known, Group group, String path) {
+        Transaction transaction = forInitiator(known, group);
         if (transaction.outcome() == null || transaction.outcome() == requested) {
             return ok(
                     transaction.outcome() == null ? HttpStatus.ACCEPTED : HttpStatus.OK, Views.of(transaction), group);
         }
         Problem other = requested == Outcome.ABORTED ? ALREADY_COMMITTED : ABORTED.because(Views.reasonOf(transaction));
         return problem(other.about(transaction.id()), group, path);
+    }
+
+    /**
+     * Names the change of leader as the reason for a presumed abort of an earlier term. Unlike a read, a request to
+     * continue or end a transaction shows that it was still in use.
+     */
+    private static Transaction forInitiator(Transaction transaction, Group group) {
+        AbortReason reason = transaction.reason();
+        boolean lost = reason != null
+                && reason.code() == AbortReason.Code.PRESUMED
+                && transaction.id().birthTerm() < group.state().lastTerm();
+        return lost ? transaction.withReason(AbortReason.of(AbortReason.Code.COORDINATOR_LOST)) : transaction;
     }
 }

@@ -100,7 +100,7 @@ class LeaderAbortTest {
 
         assertThat(transactionOf(aborted).reason())
                 .extracting(AbortReason::code)
-                .isEqualTo(AbortReason.Code.COORDINATOR_LOST);
+                .isEqualTo(AbortReason.Code.PRESUMED);
         assertThat(takeMessageSummaries()).containsExactly("Abort a");
     }
 

@@ -255,7 +255,7 @@ class LeaderTakeOverTest {
 
         Transaction transaction = transactionOf(fixture.commit(id, prepared("a")));
         assertThat(transaction.outcome()).isEqualTo(Outcome.ABORTED);
-        assertThat(transaction.reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.COORDINATOR_LOST);
+        assertThat(transaction.reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.PRESUMED);
     }
 
     @Test

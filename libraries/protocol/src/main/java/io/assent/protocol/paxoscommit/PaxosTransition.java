@@ -277,7 +277,8 @@ final class PaxosTransition {
             phase = Phase.COMMITTING;
         } else {
             members = members.isEmpty() ? ballots.registeredMembers(members) : members;
-            reason = reason == null ? AbortReason.of(AbortReason.Code.COORDINATOR_LOST) : reason;
+            // The leader that began a recovered transaction may have aborted it for any reason.
+            reason = reason == null ? AbortReason.of(AbortReason.Code.PRESUMED) : reason;
             phase = Phase.ABORTING;
         }
         ballots = ballots.with(null);

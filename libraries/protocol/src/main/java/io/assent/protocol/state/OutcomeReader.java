@@ -112,7 +112,7 @@ public final class OutcomeReader {
             case TransactionStatus.Absent absent -> {
                 boolean termEnded = absent.lastTerm() > id.birthTerm();
                 if (id.protocol().asksAcceptors() ? absent.cannotCommit() : termEnded) {
-                    yield Result.aborted(termEnded ? AbortReason.Code.COORDINATOR_LOST : AbortReason.Code.PRESUMED);
+                    yield Result.aborted(AbortReason.Code.PRESUMED);
                 }
                 if (!birthLeader || inTable) {
                     yield Result.of(Status.PENDING);

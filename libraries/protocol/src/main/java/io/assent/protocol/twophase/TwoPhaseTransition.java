@@ -353,7 +353,11 @@ final class TwoPhaseTransition {
             return;
         }
         logResult = result;
-        reason = reason == null ? AbortReason.of(AbortReason.Code.COORDINATOR_LOST) : reason;
+        if (reason == null) {
+            // An earlier leader that has logged the abort had a reason of its own.
+            reason = AbortReason.of(
+                    phase == Phase.ADOPTING ? AbortReason.Code.PRESUMED : AbortReason.Code.COORDINATOR_LOST);
+        }
         members = CommitMember.membersToNotify(members, List.of());
         phase = Phase.ABORTING;
         endWhenAllAcknowledged();

@@ -411,7 +411,7 @@ class PaxosCommitCoordinatorTest {
                 .exchangeWith(C)
                 .expectActions("log LEARNED ABORTED", "send ABORT bank-a", "send ABORT bank-b")
                 .expectOutcome(Outcome.ABORTED)
-                .expectAbortReason(AbortReason.Code.COORDINATOR_LOST);
+                .expectAbortReason(AbortReason.Code.PRESUMED);
     }
 
     @Test

@@ -70,7 +70,7 @@ class OutcomeReaderTest {
         state.advance(6);
         Result result = OutcomeReader.read(state, null, T);
         assertThat(result.status()).isEqualTo(Status.ABORTED);
-        assertThat(result.reason()).isEqualTo(AbortReason.of(Code.COORDINATOR_LOST));
+        assertThat(result.reason()).isEqualTo(AbortReason.of(Code.PRESUMED));
     }
 
     @Test
