@@ -1,11 +1,10 @@
 package io.assent.cli.prepared;
 
-import io.assent.cli.jdbc.SessionGroup;
-import io.assent.cli.database.ServerProbe;
-import io.assent.cli.database.DatabaseUrl;
-import java.util.ArrayList;
 import io.assent.cli.database.BranchNames;
+import io.assent.cli.database.DatabaseUrl;
+import io.assent.cli.database.ServerProbe;
 import io.assent.cli.jdbc.Session;
+import io.assent.cli.jdbc.SessionGroup;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.protocol.MalformedTransactionIdException;
@@ -14,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;

@@ -1,11 +1,7 @@
 package io.assent.cli.prepared;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.assent.cli.database.DatabaseUrl;
-import io.assent.cli.database.ServerProbe;
 import io.assent.cli.jdbc.DatabaseOptions;
-import io.assent.cli.jdbc.Session;
 import io.assent.cli.jdbc.SessionGroup;
 import io.assent.cli.jdbc.TableSchemaOption;
 import io.assent.cli.options.GlobalOptions;
@@ -14,10 +10,11 @@ import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Printer;
 import io.assent.cli.transactions.TransactionIdConverter;
 import io.assent.protocol.TransactionId;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

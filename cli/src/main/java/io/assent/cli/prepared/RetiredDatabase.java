@@ -2,7 +2,6 @@ package io.assent.cli.prepared;
 
 import io.assent.cli.client.ApiClient;
 import io.assent.cli.database.DatabaseUrl;
-import io.assent.cli.database.ServerProbe;
 import io.assent.cli.jdbc.Session;
 import io.assent.cli.jdbc.SessionGroup;
 import io.assent.cli.output.CommandException;

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 /** Checks with {@code pg_waldump} that a directory of archived WAL leads from a base backup to a mark. */
 record WalArchive(Path directory, BaseBackup base) {
 
-    private static final Pattern RECORD = Pattern.compile("lsn: (?<position>\\p{XDigit}+/\\p{XDigit}+), .*?desc: (?<type>RESTORE_POINT|BACKUP_END) (?<value>\\S+)");
+    private static final Pattern RECORD = Pattern.compile(
+            "lsn: (?<position>\\p{XDigit}+/\\p{XDigit}+), .*?desc: (?<type>RESTORE_POINT|BACKUP_END) (?<value>\\S+)");
 
     private static final int TIMELINE_LENGTH = 8;
     private static final int SYSTEM_ID_BYTES = 8;

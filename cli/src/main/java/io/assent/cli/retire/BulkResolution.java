@@ -1,16 +1,10 @@
 package io.assent.cli.retire;
 
-import io.assent.cli.output.Printer;
-import io.assent.cli.transactions.ResolutionClient;
-import io.assent.cli.client.Response;
-import io.assent.cli.options.GlobalOptions;
-import io.assent.cli.options.OperatorOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
+import io.assent.cli.output.Printer;
+import io.assent.cli.transactions.ResolutionClient;
 import io.assent.protocol.Outcome;
-import io.assent.protocol.api.ResolutionRequest;
-import io.assent.protocol.wire.ApiPaths;
-import io.assent.protocol.wire.Urls;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,5 @@
 package io.assent.cli.retire;
 
-import io.assent.cli.transactions.ResolutionClient;
-import java.util.List;
-import java.util.ArrayList;
 import io.assent.cli.jdbc.DatabaseOptions;
 import io.assent.cli.jdbc.SessionGroup;
 import io.assent.cli.jdbc.TableSchemaOption;
@@ -12,8 +9,11 @@ import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.cli.output.Printer;
 import io.assent.cli.prepared.RetiredDatabase;
+import io.assent.cli.transactions.ResolutionClient;
 import io.assent.protocol.Outcome;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -29,8 +29,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "retire-service",
         description = "Complete and resolve the branches of a service that will never return.",
-        footer = "The command is safe to repeat. It exits with 3 if a transaction needs a decision of yours or after a warning, and"
-                + " with 7 if the resolutions await a second operator, who runs the same command.")
+        footer =
+                "The command is safe to repeat. It exits with 3 if a transaction needs a decision of yours or after a warning, and"
+                        + " with 7 if the resolutions await a second operator, who runs the same command.")
 public final class RetireCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "PARTICIPANT", description = "The service's participant ID.")
@@ -84,7 +85,8 @@ public final class RetireCommand implements Callable<Integer> {
         left.putAll(stuck.others());
         warnings.addAll(stuck.warnings());
         int completed = plan(stuck);
-        BulkResolution resolution = new BulkResolution(new ResolutionClient(options.client(), operator, participant, reason), printer);
+        BulkResolution resolution =
+                new BulkResolution(new ResolutionClient(options.client(), operator, participant, reason), printer);
         if (!dryRun) {
             resolution.send(planned);
             left.putAll(resolution.refused());

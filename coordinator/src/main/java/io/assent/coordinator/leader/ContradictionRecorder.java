@@ -1,6 +1,5 @@
 package io.assent.coordinator.leader;
 
-import java.util.stream.Stream;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -16,6 +15,7 @@ import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.TransactionStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -216,7 +216,8 @@ public interface Group {
     /** Returns the replicated resolution of a branch, if an operator has made one. */
     default Optional<Transaction.Resolution> resolutionOf(TransactionId id, String participant) {
         return Optional.ofNullable(new NoteRows(state().rows()).find(id))
-                .flatMap(stored -> Transaction.resolutionOf(participant, stored.note().resolutions()));
+                .flatMap(stored ->
+                        Transaction.resolutionOf(participant, stored.note().resolutions()));
     }
 
     /** Returns the events that the current leader on this node has recorded and still holds for a transaction. */

@@ -1,6 +1,5 @@
 package io.assent.coordinator.leader;
 
-import java.util.Optional;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.GroupState;
@@ -10,6 +9,7 @@ import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.OutcomeReader.Status;
 import io.assent.protocol.state.TransactionStatus;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;

@@ -60,7 +60,8 @@ final class RecentTransactionCache {
         bytes -= oldest.bytes();
     }
 
-    @Nullable TransactionEntry get(TransactionId id) {
+    @Nullable
+    TransactionEntry get(TransactionId id) {
         return byId.get(id);
     }
 

@@ -1,12 +1,11 @@
 package io.assent.coordinator.leader;
 
-import java.util.Optional;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.LogRecord;
-import io.assent.protocol.state.OpenTransaction;
 import java.util.IdentityHashMap;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -215,7 +215,8 @@ final class TransactionDriver {
      * Starts recovering a transaction that an earlier leader may have left without a log record. Returns null if there
      * is nothing to recover, the transaction is already in the table, or recovery cannot start now.
      */
-    @Nullable TransactionEntry recover(TransactionId id) {
+    @Nullable
+    TransactionEntry recover(TransactionId id) {
         boolean admissible = !table.contains(id)
                 && table.size() < context.settings().limits().openTransactions();
         Step step = admissible ? protocols.of(id.protocol()).recover(origin(id, 0, context.now())) : null;

@@ -1,25 +1,15 @@
 package io.assent.coordinator.leader;
 
-import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
-import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorRole;
-import io.assent.protocol.coordinator.LeaderTable;
 import io.assent.protocol.coordinator.Phase;
-import io.assent.protocol.state.LogRecord;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -105,8 +95,7 @@ final class TransactionEntry {
     }
 
     Transaction toView() {
-        Transaction view =
-                Transaction.of(role, description, deliveryStatuses, decidedAt(), completedAt, resolutions);
+        Transaction view = Transaction.of(role, description, deliveryStatuses, decidedAt(), completedAt, resolutions);
         TransactionNote earlier = inherited;
         return earlier == null ? view : earlier.addTo(view);
     }
@@ -142,8 +131,7 @@ final class TransactionEntry {
     /** Records an operator's resolution in place of any earlier one of the same branch. */
     void addResolution(Transaction.Resolution resolution) {
         resolutions = Stream.concat(
-                        resolutions.stream()
-                                .filter(each -> !each.participant().equals(resolution.participant())),
+                        resolutions.stream().filter(each -> !each.participant().equals(resolution.participant())),
                         Stream.of(resolution))
                 .toList();
     }

@@ -101,7 +101,8 @@ final class UnconfirmedAborts {
                 .toList();
     }
 
-    @Nullable TransactionEntry get(TransactionId id) {
+    @Nullable
+    TransactionEntry get(TransactionId id) {
         return entries.get(id);
     }
 
@@ -126,7 +127,8 @@ final class UnconfirmedAborts {
     }
 
     /** Processes a reply for a transaction that is no longer in the table, and returns its entry if that has changed. */
-    @Nullable TransactionEntry onReply(Message message, Reply reply, long now) {
+    @Nullable
+    TransactionEntry onReply(Message message, Reply reply, long now) {
         TransactionEntry entry = entries.get(message.transaction());
         // A heuristic outcome is no confirmation. ContradictionRecorder ends the wait when it logs the outcome.
         if (entry == null

@@ -1,7 +1,5 @@
 package io.assent.coordinator.rest;
 
-import io.assent.protocol.state.OpenTransaction;
-import java.util.stream.Collectors;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
@@ -14,6 +12,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.OutcomeReader.Status;
 import io.assent.protocol.wire.ApiPaths;
 import jakarta.servlet.http.HttpServletRequest;
@@ -29,6 +28,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +44,8 @@ import tools.jackson.databind.json.JsonMapper;
  * Handles {@code POST /v1/outcomes/lookup}, with which recovering participants query the outcomes of many branches.
  *
  * <p>This node reports the outcomes that it can prove (rules U1 to U5) and queries the leaders once for the rest. An
- * outcome that no node proves is reported as {@code PENDING}. A follower also queries the leader about a commit that the
- * branch has not acknowledged, because it may lack an operator's resolution (L17).
+ * outcome that no node proves is reported as {@code PENDING}. A follower also queries the leader about a commit that
+ * the branch has not acknowledged, because it may lack an operator's resolution (L17).
  */
 @RestController
 final class LookupController {
@@ -187,7 +187,8 @@ final class LookupController {
 
     private boolean mayLackResolution(TransactionId id, String branch) {
         return groups.founded(id.group())
-                .filter(group -> !group.isLedHere() && group.resolutionOf(id, branch).isEmpty())
+                .filter(group ->
+                        !group.isLedHere() && group.resolutionOf(id, branch).isEmpty())
                 .map(group -> group.state().open(id))
                 .filter(open -> open.phase() == OpenTransaction.Phase.COMMITTED && open.waitsFor(branch))
                 .isPresent();

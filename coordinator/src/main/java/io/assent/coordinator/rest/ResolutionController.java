@@ -10,7 +10,6 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.ResolutionRequest;
-import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.wire.ApiPaths;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;

@@ -89,7 +89,8 @@ final class TransactionResponses {
             case LeaderResponse.Plain plain -> fromPlainResult(plain, id, group, path);
             case LeaderResponse.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
             case LeaderResponse.Rejected(var rejection, var transaction) ->
-                Optional.of(problem(problemOf(rejection, forInitiator(transaction, group)).about(transaction.id()), group, path));
+                Optional.of(problem(
+                        problemOf(rejection, forInitiator(transaction, group)).about(transaction.id()), group, path));
             case LeaderResponse.AlreadyResolved(var earlier, var transaction) ->
                 Optional.of(problem(alreadyResolved(earlier, transaction), group, path));
             case LeaderResponse.KeyAtHome home -> Optional.of(redirect(home.group(), path));

@@ -1,6 +1,5 @@
 package io.assent.coordinator.search;
 
-import io.assent.protocol.Outcome;
 import static io.assent.coordinator.search.SampleTransactions.NOW;
 import static io.assent.coordinator.search.SampleTransactions.URL;
 import static io.assent.coordinator.search.SampleTransactions.branch;
@@ -16,6 +15,7 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.leader.Transaction.State;
 import io.assent.coordinator.search.Attention.Code;
 import io.assent.protocol.HeuristicKind;
+import io.assent.protocol.Outcome;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.util.List;

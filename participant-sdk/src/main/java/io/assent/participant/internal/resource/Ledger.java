@@ -1,7 +1,7 @@
 package io.assent.participant.internal.resource;
 
-import java.util.List;
 import io.assent.protocol.TransactionId;
+import java.util.List;
 
 /**
  * The durable state of a participant apart from its branches. It holds the group incarnations that the

@@ -1,8 +1,5 @@
 package io.assent.system.documentation;
 
-import io.assent.launcher.BankDatabase;
-import java.sql.DriverManager;
-import java.sql.Connection;
 import static io.assent.system.documentation.BackedUpBanks.INVALID_BACKUP;
 import static io.assent.system.documentation.BackedUpBanks.REJECTED;
 import static io.assent.system.documentation.BackedUpBanks.USAGE;
@@ -12,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.assent.demo.cluster.TransferLoad;
+import io.assent.launcher.BankDatabase;
 import io.assent.protocol.FullTierPart;
 import io.assent.protocol.FullTierTest;
 import io.assent.system.documentation.BackedUpBanks.Backup;
@@ -21,6 +19,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -90,7 +90,8 @@ class PostgresBackupsIT {
 
         String refusal = banks.run(REJECTED, recover());
 
-        assertThat(banks.postgres.getFirst().query("SELECT pg_is_in_recovery()")).isEqualTo("t");
+        assertThat(banks.postgres.getFirst().query("SELECT pg_is_in_recovery()"))
+                .isEqualTo("t");
         assertThat(refusal).contains("has paused its replay before");
         raiseLockLimit(second);
         assertThat(banks.run(recover())).contains("Recovered to");

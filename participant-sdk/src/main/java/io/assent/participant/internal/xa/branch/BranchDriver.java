@@ -156,7 +156,8 @@ final class BranchDriver {
             operations.resource().preventReuse();
         }
         Supplier<BranchEvent> operation = () -> {
-            if (action instanceof BranchAction.CommitPrepared && LateCommitReporter.isLate(state, timers.timeInDoubt())) {
+            if (action instanceof BranchAction.CommitPrepared
+                    && LateCommitReporter.isLate(state, timers.timeInDoubt())) {
                 collaborators.ledger().addLateCommit(transaction);
             }
             return operations.execute(action, isolation, timers.deadline());

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.ParticipantBranch;
@@ -9,11 +10,11 @@ import java.util.HashSet;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.assent.participant.internal.concurrent.Throttle;
 
 /**
  * Reports <i>late commits</i> to the coordinators (rule P17). A commit is late unless a prompt message of a leader has
- * caused it. An operator may then have resolved the branch and applied its work manually, which only the leader can tell.
+ * caused it. An operator may then have resolved the branch and applied its work manually, which only the leader can
+ * tell.
  *
  * <p>The {@link Ledger} stores a late commit before it happens, because three-phase commit can finish while no
  * coordinator is reachable, and the service may restart before one is.

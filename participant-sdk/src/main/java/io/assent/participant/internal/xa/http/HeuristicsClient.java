@@ -1,10 +1,9 @@
 package io.assent.participant.internal.xa.http;
 
-import org.springframework.http.HttpStatus;
-import io.assent.participant.internal.xa.branch.LateCommitReporter;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.xa.branch.ContradictionReporter;
+import io.assent.participant.internal.xa.branch.LateCommitReporter;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.wire.ApiPaths;
@@ -13,9 +12,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
 
 /** Sends a participant's reports of contradictions and of late commits. */
-public record HeuristicsClient(Supplier<TextRequests> requests) implements ContradictionReporter.Sender, LateCommitReporter.Sender {
+public record HeuristicsClient(Supplier<TextRequests> requests)
+        implements ContradictionReporter.Sender, LateCommitReporter.Sender {
 
     /** Success, and the rejections of an ID that this cluster has not issued. An upgrade or a grant can end any other. */
     private static final Set<Integer> FINAL_STATUSES = Set.of(204, 400, 410);

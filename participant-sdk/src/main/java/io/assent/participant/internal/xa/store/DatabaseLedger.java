@@ -260,7 +260,10 @@ public final class DatabaseLedger implements Ledger {
         try {
             insertIfAbsent(LATE_COMMIT + transaction, transaction.toString());
         } catch (SQLException e) {
-            LOG.warn("Failed to persist a late commit, so a restart can lose its report: transaction={}", transaction, e);
+            LOG.warn(
+                    "Failed to persist a late commit, so a restart can lose its report: transaction={}",
+                    transaction,
+                    e);
         }
     }
 

@@ -1,18 +1,21 @@
 package io.assent.participant.internal.xa.branch;
 
+import static com.github.tomakehurst.wiremock.client.WireMock.noContent;
 import static com.github.tomakehurst.wiremock.client.WireMock.post;
 import static com.github.tomakehurst.wiremock.client.WireMock.postRequestedFor;
-import static com.github.tomakehurst.wiremock.client.WireMock.status;
 import static com.github.tomakehurst.wiremock.client.WireMock.urlEqualTo;
 import static com.github.tomakehurst.wiremock.client.WireMock.urlPathMatching;
+import static io.assent.participant.internal.http.StubCoordinator.problem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.ParticipantBranch;
@@ -43,8 +46,8 @@ class LateCommitReporterTest {
     @AutoClose
     private final FakeCoordinator coordinator = new FakeCoordinator(79);
 
-    private void respondToReportsWith(int status) {
-        coordinator.server().stubFor(post(urlPathMatching(".*/late-commits")).willReturn(status(status)));
+    private void respondToReportsWith(ResponseDefinitionBuilder response) {
+        coordinator.server().stubFor(post(urlPathMatching(".*/late-commits")).willReturn(response));
     }
 
     private void awaitReport(Object transaction) {
@@ -72,7 +75,7 @@ class LateCommitReporterTest {
     @Test
     void commitWithoutACoordinatorIsReportedAfterARestart() {
         TransactionId transaction = coordinator.transaction(Protocol.THREE_PHASE);
-        respondToReportsWith(503);
+        respondToReportsWith(problem(ProblemType.FORBIDDEN));
         try (Bank bank =
                 Bank.start(coordinator, folder, ThreePhaseBankTest.ShortLookupApplication.class, EARLY_LOOKUP)) {
             List<Member> members = List.of(prepare(bank, transaction));
@@ -81,7 +84,7 @@ class LateCommitReporterTest {
             assertThat(bank.count(STORED)).isEqualTo(1);
         }
         coordinator.server().resetRequests();
-        respondToReportsWith(204);
+        respondToReportsWith(noContent());
 
         try (Bank bank = Bank.start(coordinator, folder)) {
             awaitReport(transaction);
@@ -92,7 +95,7 @@ class LateCommitReporterTest {
     @Test
     void commitAfterALookupStaysStoredWhileTheCoordinatorsLackTheRouteUntilItExpires() {
         TransactionId transaction = coordinator.transaction();
-        respondToReportsWith(404);
+        respondToReportsWith(problem(ProblemType.NOT_FOUND));
         try (Bank bank = Bank.start(coordinator, folder, EARLY_LOOKUP)) {
             prepare(bank, transaction);
             coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
@@ -112,7 +115,7 @@ class LateCommitReporterTest {
 
     @Test
     void reportsALateCommitInTheStoredFormat() {
-        respondToReportsWith(204);
+        respondToReportsWith(noContent());
         try (Bank bank = Bank.start(coordinator, folder)) {
             new ResourceDatabasePopulator(new ClassPathResource("stored/late-commit.sql"))
                     .execute(bank.bean(DataSource.class));
