@@ -1,6 +1,10 @@
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
+import globals from "globals";
 import ts from "typescript-eslint";
+
+// The script "check" lints the coordinator's console from the root of the repository.
+const CONSOLE = "coordinator/src/main/resources/console/*.js";
 
 export default defineConfig(
     globalIgnores(["dist", "build", "test/generated"]),
@@ -12,5 +16,6 @@ export default defineConfig(
         extends: [ts.configs.recommendedTypeChecked],
         languageOptions: { parserOptions: { projectService: true } },
     },
-    { languageOptions: { globals: { process: "readonly", console: "readonly" } } },
+    { ignores: [CONSOLE], languageOptions: { globals: { process: "readonly", console: "readonly" } } },
+    { files: [CONSOLE], languageOptions: { globals: globals.browser } },
 );
