@@ -3,6 +3,7 @@ package io.assent.bank.crash;
 import io.assent.participant.internal.resource.Ledger;
 import io.assent.protocol.CrashPoints;
 import io.assent.protocol.TransactionId;
+import java.util.List;
 
 /** A ledger with crash points before and after it records an incarnation or a horizon. */
 final class CrashingLedger implements Ledger {
@@ -38,5 +39,20 @@ final class CrashingLedger implements Ledger {
     @Override
     public String databaseId() {
         return ledger.databaseId();
+    }
+
+    @Override
+    public void addLateCommit(TransactionId transaction) {
+        ledger.addLateCommit(transaction);
+    }
+
+    @Override
+    public List<TransactionId> lateCommits() {
+        return ledger.lateCommits();
+    }
+
+    @Override
+    public void removeLateCommit(TransactionId transaction) {
+        ledger.removeLateCommit(transaction);
     }
 }
