@@ -353,10 +353,9 @@ final class TwoPhaseTransition {
             return;
         }
         logResult = result;
-        if (reason == null) {
-            // An earlier leader that has logged the abort had a reason of its own.
-            reason = AbortReason.of(
-                    phase == Phase.ADOPTING ? AbortReason.Code.PRESUMED : AbortReason.Code.COORDINATOR_LOST);
+        // An earlier leader that has logged the abort had a reason of its own, which is unknown here.
+        if (reason == null && phase != Phase.ADOPTING) {
+            reason = AbortReason.of(AbortReason.Code.COORDINATOR_LOST);
         }
         members = CommitMember.membersToNotify(members, List.of());
         phase = Phase.ABORTING;
