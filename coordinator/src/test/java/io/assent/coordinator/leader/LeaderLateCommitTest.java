@@ -1,9 +1,9 @@
 package io.assent.coordinator.leader;
 
-import static io.assent.coordinator.leader.LeaderFixture.prepared;
 import static io.assent.coordinator.leader.LeaderFixture.transactionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
@@ -30,7 +30,8 @@ class LeaderLateCommitTest {
     /** Commits a transaction whose only branch never acknowledges the outcome. */
     private TransactionId commit(Protocol protocol) {
         TransactionId id = fixture.begin(protocol);
-        var _ = fixture.commit(id, prepared("a"));
+        var _ = fixture.commit(
+                id, new CommitMember("a", "http://127.0.0.1:1/a", null, List.of(protocol), true, null, null, Vote.YES));
         fixture.runUntilIdle();
         fixture.takeSentMessages().stream()
                 .filter(Message.Prepare.class::isInstance)

@@ -102,6 +102,10 @@ final class PreparedBranchesFixture implements AutoCloseable {
         coordinator = startCoordinator(settings);
     }
 
+    Server coordinator() {
+        return coordinator;
+    }
+
     /** Begins a transaction, and prepares a branch of each participant. */
     String prepare(Protocol protocol, String... participants) throws IOException, SQLException {
         Map<String, ?> begin = Map.of("protocol", protocol, "name", "transfer", "labels", Map.of("order", "17"));
