@@ -865,6 +865,131 @@ paths:
           \ no resolution, or the transaction is undecided. `current` is the transaction."
         expired: The transaction is no longer retained.
         overloaded: A queue is full.
+  /v1/transactions/{id}/late-commits:
+    post:
+      tags:
+      - participants
+      summary: Report a late commit
+      description: "Reports a branch that has committed after a lookup, after a peer's\
+        \ reply, by itself, or after a long time in doubt. If an operator has resolved\
+        \ the branch, its work may have been applied twice, and the leader stores\
+        \ the heuristic outcome `COMMIT`. Otherwise nothing changes. The request is\
+        \ safe to retry."
+      operationId: reportLateCommit
+      parameters:
+      - name: id
+        in: path
+        description: The transaction ID returned by the begin request
+        required: true
+        schema:
+          type: string
+        example: 0000bigqm7gdregh000000o00002k0000ntnrpim
+      - name: participant
+        in: query
+        description: The participant ID of the branch
+        required: true
+        schema:
+          type: string
+      responses:
+        "204":
+          description: The leader has checked the branch.
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        invalid-request: The parameter is missing or invalid.
+        expired: The cluster does not have the transaction's group.
+        overloaded: A queue is full.
   /v1/transactions/{id}/heuristics:
     post:
       tags:

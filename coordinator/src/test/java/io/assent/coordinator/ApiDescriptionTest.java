@@ -116,6 +116,7 @@ class ApiDescriptionTest {
                         "reportResumptions",
                         "getResumptions",
                         "reportHeuristic",
+                        "reportLateCommit",
                         "getContradictions",
                         "getParticipants",
                         "getActivity",
