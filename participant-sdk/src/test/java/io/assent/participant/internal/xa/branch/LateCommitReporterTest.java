@@ -1,5 +1,7 @@
 package io.assent.participant.internal.xa.branch;
 
+import io.assent.participant.internal.xa.engine.EngineEnvironment;
+
 import static com.github.tomakehurst.wiremock.client.WireMock.noContent;
 import static com.github.tomakehurst.wiremock.client.WireMock.post;
 import static com.github.tomakehurst.wiremock.client.WireMock.postRequestedFor;
@@ -45,6 +47,10 @@ class LateCommitReporterTest {
 
     @AutoClose
     private final FakeCoordinator coordinator = new FakeCoordinator(79);
+
+    private static void reportNow(Bank bank) {
+        new LateCommitReporter(bank.branches(), bank.bean(Ledger.class), bank.bean(EngineEnvironment.class).reports()).report();
+    }
 
     private void respondToReportsWith(ResponseDefinitionBuilder response) {
         coordinator.server().stubFor(post(urlPathMatching(".*/late-commits")).willReturn(response));
@@ -101,13 +107,13 @@ class LateCommitReporterTest {
             coordinator.stubOutcome(transaction, Bank.ID, "COMMITTED");
 
             awaitReport(transaction);
-            bank.bean(LateCommitReporter.class).report();
+            reportNow(bank);
             assertThat(bank.committed("a")).isTrue();
             assertThat(bank.count(STORED)).isEqualTo(1);
 
             bank.bean(Ledger.class).advance(transaction.toString());
             await().atMost(TIMEOUT).until(() -> {
-                bank.bean(LateCommitReporter.class).report();
+                reportNow(bank);
                 return bank.count(STORED) == 0;
             });
         }
