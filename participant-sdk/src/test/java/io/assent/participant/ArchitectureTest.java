@@ -359,7 +359,8 @@ class ArchitectureTest {
             .and(RULES_FOR_A_CALL)
             .should()
             .dependOnClassesThat(resideInAnyPackage(
-                    ROOT + "..http..", "org.springframework.http..",
+                    ROOT + "..http..",
+                    "org.springframework.http..",
                     "..grpc..",
                     "..redirect..",
                     "jakarta.servlet..",

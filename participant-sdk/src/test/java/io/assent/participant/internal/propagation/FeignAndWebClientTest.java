@@ -237,7 +237,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
         Receipts receipts =
                 Feign.builder().addCapability(new FeignPropagation(propagator)).target(Receipts.class, bankA.url());
 
-        template.execute(_ -> receipts.takeIfAvailable() + receipts.take());
+        template().execute(_ -> receipts.takeIfAvailable() + receipts.take());
 
         assertThat(bankA.calls())
                 .extracting(call -> call.getHeader("Assent-Optional"))

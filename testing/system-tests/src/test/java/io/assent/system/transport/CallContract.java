@@ -205,7 +205,7 @@ abstract class CallContract {
     void lastCallPreparesTheBranch() {
         transactions.executeWithoutResult(_ -> {
             wallet.executeLast(order(DEBIT));
-            assertThatThrownBy(() -> wallet.execute(order(DEBIT))).hasMessageContaining("prepared");
+            assertThatThrownBy(() -> wallet.execute(order(DEBIT))).hasMessageContaining("already voted");
         });
 
         assertBalance(OPENING - 10);

@@ -27,6 +27,7 @@ import org.springframework.grpc.server.exception.GrpcExceptionHandler;
 import org.springframework.http.HttpStatus;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -179,7 +180,12 @@ public class Wallet {
         @DistributedTransactional
         public void respondInTransaction(String account, StreamObserver<String> response) {
             respond(response, accounts.debit(Integer.parseInt(account), () -> {}));
-            TransactionContext.current().setRollbackOnly("a participant has voted NO");
+            TransactionContext.current().registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    throw new IllegalStateException("The commit has failed");
+                }
+            });
         }
 
         @Saga

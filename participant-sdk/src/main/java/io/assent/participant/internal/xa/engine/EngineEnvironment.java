@@ -1,10 +1,9 @@
 package io.assent.participant.internal.xa.engine;
 
-import io.assent.participant.internal.xa.http.HeuristicsClient;
-
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
+import io.assent.participant.internal.xa.http.HeuristicsClient;
 import java.time.Duration;
 
 /**

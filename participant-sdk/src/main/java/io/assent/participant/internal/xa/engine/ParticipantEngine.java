@@ -1,7 +1,5 @@
 package io.assent.participant.internal.xa.engine;
 
-import io.assent.participant.internal.xa.branch.LateCommitReporter;
-
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.resource.BranchResource;
 import io.assent.participant.internal.resource.Ledger;
@@ -13,6 +11,7 @@ import io.assent.participant.internal.xa.branch.ContradictionReporter;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.participant.internal.xa.branch.HorizonTracker;
 import io.assent.participant.internal.xa.branch.IncarnationTracker;
+import io.assent.participant.internal.xa.branch.LateCommitReporter;
 import io.assent.participant.internal.xa.branch.MessageHandler;
 import io.assent.participant.internal.xa.branch.NoticeCounters;
 import io.assent.participant.internal.xa.branch.PeriodicReporter;

@@ -1,7 +1,5 @@
 package io.assent.participant.internal.xa.branch;
 
-import io.assent.participant.internal.xa.engine.EngineEnvironment;
-
 import static com.github.tomakehurst.wiremock.client.WireMock.noContent;
 import static com.github.tomakehurst.wiremock.client.WireMock.post;
 import static com.github.tomakehurst.wiremock.client.WireMock.postRequestedFor;
@@ -13,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import io.assent.participant.internal.resource.Ledger;
+import io.assent.participant.internal.xa.engine.EngineEnvironment;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;
@@ -49,7 +48,11 @@ class LateCommitReporterTest {
     private final FakeCoordinator coordinator = new FakeCoordinator(79);
 
     private static void reportNow(Bank bank) {
-        new LateCommitReporter(bank.branches(), bank.bean(Ledger.class), bank.bean(EngineEnvironment.class).reports()).report();
+        new LateCommitReporter(
+                        bank.branches(),
+                        bank.bean(Ledger.class),
+                        bank.bean(EngineEnvironment.class).reports())
+                .report();
     }
 
     private void respondToReportsWith(ResponseDefinitionBuilder response) {
