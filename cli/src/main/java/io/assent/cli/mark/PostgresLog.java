@@ -39,7 +39,7 @@ final class PostgresLog {
             throw new CommandException(
                     ExitCode.USAGE,
                     "The server of " + session.url() + " does not archive its WAL, so it could not be recovered to a"
-                            + " mark. Set archive_mode and archive_command, and restart it.");
+                            + " mark. Set archive_mode and archive_command, and restart it. If pg_receivewal or Barman fills the archive, run it under its default application name.");
         }
         if (!session.holds("SELECT has_function_privilege('pg_create_restore_point(text)', 'EXECUTE')"
                 + " AND has_function_privilege('pg_switch_wal()', 'EXECUTE')")) {

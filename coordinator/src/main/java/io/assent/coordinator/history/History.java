@@ -56,7 +56,7 @@ public final class History implements Archive, ArchiveReader, DisposableBean {
     /** The estimated size at which a batch ends. Writing or reading one takes several times as much heap. */
     private static final int MAX_BATCH_BYTES = 1536 * 1024;
 
-    /** Limits the cost of a service's read. Each batch of release 0.0.10 can span the IDs of several groups. */
+    /** Limits the cost of a service's read among the batches of release 0.0.10, which can span several groups. */
     static final int MAX_BATCHES_PER_READ = 16;
 
     private static final long BATCH_NANOS = Duration.ofSeconds(1).toNanos();

@@ -37,6 +37,12 @@ final class HistoryStore implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryStore.class);
     private static final String SUFFIX = ".mv.db";
     private static final int PAGE_SIZE = 100;
+
+    private static final String CANDIDATES = "SELECT number FROM batch WHERE id_last >= ? AND id_first <= ? AND ";
+
+    /** An ID starts with its group and that group's incarnation. */
+    private static final String ONE_GROUP =
+            "(LEFT(id_first, %1$d) = LEFT(id_last, %1$d))".formatted(TransactionId.INCARNATION_TEXT_LENGTH);
     private static final List<String> SCHEMA = List.of(
             """
             CREATE TABLE IF NOT EXISTS batch (
@@ -221,15 +227,15 @@ final class HistoryStore implements AutoCloseable {
         return find(id, Integer.MAX_VALUE);
     }
 
-    /** Acts like {@link #find(TransactionId)}, but reads only the newest batches that may have the transaction. */
-    Optional<FinishedTransaction> find(TransactionId id, int maxBatches) {
+    /** Acts like {@link #find(TransactionId)}, but reads only the newest of the batches that span several groups. */
+    Optional<FinishedTransaction> find(TransactionId id, int maxSpanningBatches) {
         if (!exists()) {
             return Optional.empty();
         }
         String text = id.toString();
-        List<Long> numbers = client().sql(
-                        "SELECT number FROM batch WHERE id_last >= ? AND id_first <= ? ORDER BY number DESC LIMIT ?")
-                .params(text, text, maxBatches)
+        List<Long> numbers = client().sql("(" + CANDIDATES + ONE_GROUP + ") UNION ALL (" + CANDIDATES + "NOT " + ONE_GROUP
+                        + " ORDER BY number DESC LIMIT ?) ORDER BY number DESC")
+                .params(text, text, text, text, maxSpanningBatches)
                 .query((row, any) -> row.getLong(1))
                 .list();
         return numbers.stream()

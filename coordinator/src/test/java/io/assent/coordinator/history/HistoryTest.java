@@ -162,7 +162,22 @@ class HistoryTest {
     }
 
     @Test
-    void aServicesReadIsLimitedToTheNewestBatchesThatSpanItsId() {
+    void aServicesReadFindsAnEntryBehindManyBatchesOfItsGroupThatSpanItsId() {
+        try (HistoryStore store = new HistoryStore(directory, 0)) {
+            for (int distance = 0; distance <= History.MAX_BATCHES_PER_READ; distance++) {
+                store.write(
+                        List.of(
+                                new FinishedTransaction(ended(id(0, 100 - distance), null), TIMELINE),
+                                new FinishedTransaction(ended(id(0, 101 + distance), null), TIMELINE)),
+                        System.currentTimeMillis());
+            }
+        }
+
+        assertThat(open(Selection.ALL, directory).findTransaction(id(0, 100))).isPresent();
+    }
+
+    @Test
+    void aServicesReadIsLimitedToTheNewestBatchesThatSpanSeveralGroups() {
         try (HistoryStore store = new HistoryStore(directory, 0)) {
             for (int number = 0; number <= History.MAX_BATCHES_PER_READ; number++) {
                 store.write(

@@ -52,6 +52,11 @@ final class CrashingLedger implements Ledger {
     }
 
     @Override
+    public void reloadLateCommits() {
+        ledger.reloadLateCommits();
+    }
+
+    @Override
     public void removeLateCommit(TransactionId transaction) {
         ledger.removeLateCommit(transaction);
     }

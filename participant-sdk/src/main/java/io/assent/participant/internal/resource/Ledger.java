@@ -42,9 +42,12 @@ public interface Ledger {
     /** Remembers a late commit (rule P17), and persists it if the resource can be written. */
     void addLateCommit(TransactionId transaction);
 
-    /** Returns the late commits that have not been removed, including those of earlier processes. */
+    /** Returns the late commits that have been added or reloaded, and not removed. */
     List<TransactionId> lateCommits();
 
-    /** Forgets a late commit. If that cannot be persisted, the next process lists it again. */
+    /** Adds the late commits that other instances have stored, which may have stopped for good. Never throws. */
+    void reloadLateCommits();
+
+    /** Forgets a late commit. If that cannot be persisted, a reload lists it again. */
     void removeLateCommit(TransactionId transaction);
 }

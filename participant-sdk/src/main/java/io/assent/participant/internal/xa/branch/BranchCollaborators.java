@@ -11,6 +11,7 @@ import java.util.function.Consumer;
  */
 record BranchCollaborators(
         Ledger ledger,
+        StallDetector stalls,
         NoticeCounters notices,
         RecentAborts recentAborts,
         ReadOnlyVotes readOnlyVotes,

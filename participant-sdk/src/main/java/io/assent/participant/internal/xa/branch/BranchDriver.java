@@ -156,14 +156,18 @@ final class BranchDriver {
             operations.resource().preventReuse();
         }
         Supplier<BranchEvent> operation = () -> {
-            if (action instanceof BranchAction.CommitPrepared
-                    && LateCommitReporter.isLate(state, timers.timeInDoubt())) {
+            if (action instanceof BranchAction.CommitPrepared && isCommitLate()) {
                 collaborators.ledger().addLateCommit(transaction);
             }
             return operations.execute(action, isolation, timers.deadline());
         };
         // An interrupt may prevent new work, but must not break off a prepare, commit or rollback.
         return action instanceof BranchAction.BeginWork ? operation.get() : Interrupts.postponed(operation);
+    }
+
+    /** A resolver may learn of a client's branch only from the COMMIT, so its time in doubt does not show a stall. */
+    private boolean isCommitLate() {
+        return LateCommitReporter.isLate(state, timers.timeInDoubt()) || collaborators.stalls().mayHaveDelayedMessages();
     }
 
     /** Sends inquiries to peers. Their replies arrive later as events. */

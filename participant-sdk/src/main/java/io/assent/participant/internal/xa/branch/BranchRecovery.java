@@ -115,6 +115,7 @@ public final class BranchRecovery {
     }
 
     private void checkDeadlines() {
+        branches.stalls().tick();
         for (LiveBranch branch : branches.all()) {
             branch.dueEvent().ifPresent(event -> dispatch(branch, event));
         }

@@ -77,6 +77,7 @@ public final class BranchRegistry {
         this.ledger = ledger;
         this.collaborators = new BranchCollaborators(
                 ledger,
+                new StallDetector(System::nanoTime),
                 notices,
                 recentAborts,
                 new ReadOnlyVotes(),
@@ -84,6 +85,10 @@ public final class BranchRegistry {
                 dropped -> live.remove(dropped.transaction(), dropped));
         this.initialLookupDelay = initialLookupDelay;
         this.maxLookupDelay = maxLookupDelay;
+    }
+
+    StallDetector stalls() {
+        return collaborators.stalls();
     }
 
     /** Observes the prepare, commit and rollback of the branches that are added from now on. */

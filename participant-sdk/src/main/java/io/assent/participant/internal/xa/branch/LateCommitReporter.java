@@ -32,6 +32,7 @@ public final class LateCommitReporter extends PeriodicReporter {
     private final BranchRegistry branches;
     private final Ledger ledger;
     private final Sender sender;
+    private final Throttle reloads = new Throttle(Duration.ofMinutes(1));
     private final Throttle warnings = new Throttle(Duration.ofHours(1));
 
     /** Sends one report to the coordinators. */
@@ -63,6 +64,9 @@ public final class LateCommitReporter extends PeriodicReporter {
     /** Reports the commits that have ended. A failure postpones only the other reports to the same group. */
     @Override
     protected Duration report() {
+        if (reloads.tryAcquire()) {
+            ledger.reloadLateCommits();
+        }
         Set<Integer> failedGroups = new HashSet<>();
         for (TransactionId transaction : ledger.lateCommits()) {
             boolean due = !failedGroups.contains(transaction.group()) && !branches.isBusyWith(transaction);

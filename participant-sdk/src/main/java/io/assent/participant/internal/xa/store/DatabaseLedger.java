@@ -132,7 +132,6 @@ public final class DatabaseLedger implements Ledger {
     public void open() throws SQLException {
         incarnations.addAll(readAll(INCARNATION));
         readAll(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
-        readAll(LATE_COMMIT).forEach(id -> lateCommits.add(TransactionId.parse(id)));
         String bound = computeIfAbsent(PARTICIPANT, () -> participant);
         if (!participant.equals(bound)) {
             throw new StartupRefusedException(
@@ -270,6 +269,15 @@ public final class DatabaseLedger implements Ledger {
     @Override
     public List<TransactionId> lateCommits() {
         return List.copyOf(lateCommits);
+    }
+
+    @Override
+    public void reloadLateCommits() {
+        try {
+            readAll(LATE_COMMIT).forEach(id -> lateCommits.add(TransactionId.parse(id)));
+        } catch (SQLException e) {
+            LOG.debug("Failed to read the late commits, which will be retried", e);
+        }
     }
 
     @Override

@@ -123,14 +123,14 @@ class LateCommitReporterTest {
     }
 
     @Test
-    void reportsALateCommitInTheStoredFormat() {
+    void reportsALateCommitThatAnotherInstanceHasStored() {
         respondToReportsWith(noContent());
         try (Bank bank = Bank.start(coordinator, folder)) {
             new ResourceDatabasePopulator(new ClassPathResource("stored/late-commit.sql"))
                     .execute(bank.bean(DataSource.class));
-        }
 
-        try (Bank _ = Bank.start(coordinator, folder)) {
+            reportNow(bank);
+
             awaitReport("0006mpbvvv4j81d50000008000000frbj7u2u1th");
         }
     }
