@@ -43,6 +43,7 @@ final class HistoryStore implements AutoCloseable {
     /** An ID starts with its group and that group's incarnation. */
     private static final String ONE_GROUP =
             "(LEFT(id_first, %1$d) = LEFT(id_last, %1$d))".formatted(TransactionId.INCARNATION_TEXT_LENGTH);
+
     private static final List<String> SCHEMA = List.of(
             """
             CREATE TABLE IF NOT EXISTS batch (
@@ -233,8 +234,8 @@ final class HistoryStore implements AutoCloseable {
             return Optional.empty();
         }
         String text = id.toString();
-        List<Long> numbers = client().sql("(" + CANDIDATES + ONE_GROUP + ") UNION ALL (" + CANDIDATES + "NOT " + ONE_GROUP
-                        + " ORDER BY number DESC LIMIT ?) ORDER BY number DESC")
+        List<Long> numbers = client().sql("(" + CANDIDATES + ONE_GROUP + ") UNION ALL (" + CANDIDATES + "NOT "
+                        + ONE_GROUP + " ORDER BY number DESC LIMIT ?) ORDER BY number DESC")
                 .params(text, text, text, text, maxSpanningBatches)
                 .query((row, any) -> row.getLong(1))
                 .list();

@@ -1,8 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.internal.propagation.Propagator;
-import io.assent.participant.internal.propagation.grpc.ClientPropagation;
-import io.assent.participant.internal.propagation.grpc.InstanceChannels;
+import io.assent.participant.internal.propagation.grpc.GrpcClientSupport;
 import io.assent.participant.internal.propagation.grpc.ServerPropagation;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
 import io.assent.participant.internal.transaction.TransactionReceiver;
@@ -50,19 +49,19 @@ public final class GrpcAutoConfiguration {
     static final class Clients {
 
         @Bean
-        InstanceChannels assentGrpcInstanceChannels() {
-            return new InstanceChannels();
+        GrpcClientSupport assentGrpcClientSupport(Propagator propagator) {
+            return new GrpcClientSupport(propagator);
         }
 
         /** Runs last, because the interceptor that is added last is the outermost. */
         @Bean
         @Order(Ordered.LOWEST_PRECEDENCE)
         <T extends ManagedChannelBuilder<T>> GrpcChannelBuilderCustomizer<T> assentGrpcChannels(
-                Propagator propagator, InstanceChannels instances, Environment environment) {
+                GrpcClientSupport support, Environment environment) {
             return (name, builder) -> {
                 String target = environment.getProperty(
                         "spring.grpc.client.channel." + name + ".target", environment.resolvePlaceholders(name));
-                builder.intercept(new ClientPropagation(propagator, instances, builder, target));
+                support.addTo(builder, target);
             };
         }
     }

@@ -51,6 +51,19 @@ public final class IdempotencyKeyExpression {
         this.method = method;
     }
 
+    /** Parses the attribute {@code idempotencyKey} of an annotation, and returns null if it is empty. */
+    public static @Nullable IdempotencyKeyExpression ofIdempotencyKey(String text, Method method) {
+        if (text.isEmpty()) {
+            return null;
+        }
+        IdempotencyKeyExpression key = new IdempotencyKeyExpression(text, method);
+        if (ResponseObservers.isParameterOf(method)) {
+            throw key.invalid("is on a gRPC method, so a repeated call would have no response. Move it to a method of"
+                    + " another bean that returns the result, with storeResult = true");
+        }
+        return key;
+    }
+
     /** Parses the attribute {@code fingerprint} of an annotation, and returns null if it is empty. */
     public static @Nullable IdempotencyKeyExpression ofFingerprint(String text, boolean hasKey, Method method) {
         if (text.isEmpty()) {

@@ -11,13 +11,15 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.springframework.http.HttpHeaders;
-import org.springframework.util.StringUtils;
 
 /** A servlet request and its response. All instances for one request share their {@link RejectedWork}. */
 public final class ServletCall implements ServedCall {
 
     private static final String REJECTED_WORK = RejectedWork.class.getName();
+
+    private static final Pattern GRPC = Pattern.compile("(?i)application/grpc([+;].*)?");
 
     private final HttpServletRequest request;
     private final HttpServletResponse response;
@@ -52,7 +54,7 @@ public final class ServletCall implements ServedCall {
     }
 
     private static boolean isGrpc(HttpServletRequest request) {
-        return StringUtils.startsWithIgnoreCase(request.getContentType(), "application/grpc");
+        return GRPC.matcher(String.valueOf(request.getContentType())).matches();
     }
 
     @Override

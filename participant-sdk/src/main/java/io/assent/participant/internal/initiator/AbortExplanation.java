@@ -147,6 +147,6 @@ final class AbortExplanation {
 
     private static String tooFewResponses(String branch, int calls, int responses) {
         return branch + " executed " + calls + " calls, but the initiator received responses to only " + responses
-                + ". The HTTP client or a proxy retried a call or lost a response. " + REMEDY;
+                + ". The HTTP client, a gRPC channel or a proxy retried a call or lost a response. " + REMEDY;
     }
 }

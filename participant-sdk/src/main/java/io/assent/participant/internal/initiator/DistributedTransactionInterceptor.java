@@ -122,9 +122,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                 annotation.propagation(),
                 annotation.repeatableCalls(),
                 rollbackOn);
-        IdempotencyKeyExpression key = annotation.idempotencyKey().isEmpty()
-                ? null
-                : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific);
+        IdempotencyKeyExpression key = IdempotencyKeyExpression.ofIdempotencyKey(annotation.idempotencyKey(), specific);
         IdempotencyKeyExpression fingerprint =
                 IdempotencyKeyExpression.ofFingerprint(annotation.fingerprint(), key != null, specific);
         LabelExpressions labels =

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
@@ -65,8 +66,10 @@ record SagaSettings(
         }
         return new SagaSettings(
                 name,
-                parse(annotation.key(), specific),
-                parse(annotation.idempotencyKey(), specific),
+                annotation.key().isEmpty()
+                        ? null
+                        : parse(() -> new IdempotencyKeyExpression(annotation.key(), specific)),
+                parse(() -> IdempotencyKeyExpression.ofIdempotencyKey(annotation.idempotencyKey(), specific)),
                 IdempotencyKeyExpression.ofFingerprint(
                         annotation.fingerprint(), !annotation.idempotencyKey().isEmpty(), specific),
                 annotation.name().isEmpty() ? signatureIfOverloaded(type, specific) : null,
@@ -108,9 +111,9 @@ record SagaSettings(
         return namesakes > 1 ? Arrays.toString(method.getParameterTypes()) : null;
     }
 
-    private static @Nullable IdempotencyKeyExpression parse(String key, Method method) {
+    private static @Nullable IdempotencyKeyExpression parse(Supplier<@Nullable IdempotencyKeyExpression> parser) {
         try {
-            return key.isEmpty() ? null : new IdempotencyKeyExpression(key, method);
+            return parser.get();
         } catch (ParseException e) {
             throw new IllegalArgumentException("The key must be a SpEL expression: " + e.getMessage(), e);
         }

@@ -4,6 +4,7 @@ import io.assent.participant.BranchOutside;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
+import io.assent.participant.internal.advice.ResponseObservers;
 import io.assent.participant.internal.saga.StepCatalog.Step;
 import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.saga.Compensate;
@@ -21,7 +22,6 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -57,8 +57,6 @@ final class StepScanner {
     private final Map<String, StepSignature> compensations = new HashMap<>();
     private final Map<BeanMethod, StepSignature.Binding> bindings = new HashMap<>();
     private final Map<String, ResumableMethod> resumable = new HashMap<>();
-    private static final String GRPC_RESPONSE = "io.grpc.stub.StreamObserver";
-
     private final List<StartupRefusedException> mistakes = new ArrayList<>();
     private @Nullable String annotatedClass;
     private boolean hasIdempotencyKeys;
@@ -201,8 +199,7 @@ final class StepScanner {
     }
 
     private void addStep(BeanMethod source, SagaStep step) {
-        if (Stream.of(source.method().getParameterTypes())
-                .anyMatch(type -> type.getName().equals(GRPC_RESPONSE))) {
+        if (ResponseObservers.isParameterOf(source.method())) {
             mistakes.add(source.unusable(
                     "is a step and a gRPC method, so a retry would have no response",
                     "Move the work to a @SagaStep method of another bean that returns its result, and call that."));

@@ -15,6 +15,8 @@ import io.assent.system.Timeouts;
 import io.assent.system.transport.Wallets.Instance;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -25,6 +27,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,6 +35,8 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.grpc.client.ChannelBuilderOptions;
+import org.springframework.grpc.client.GrpcChannelFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.web.client.RestClient;
 
@@ -179,6 +184,32 @@ class TransportsIT {
             });
 
             assertBalance(OPENING);
+        }
+
+        @Test
+        void resentCallKeepsTheMetadataThatAnInterceptorHasTakenFromTheCallingThread() {
+            Thread caller = Thread.currentThread();
+            ClientInterceptor user = new ClientInterceptor() {
+                @Override
+                public <Q, R> ClientCall<Q, R> interceptCall(
+                        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                    Metadata headers = new Metadata();
+                    headers.put(WalletMethods.USER, Thread.currentThread().equals(caller) ? "alice" : "nobody");
+                    return MetadataUtils.newAttachHeadersInterceptor(headers).interceptCall(method, options, next);
+                }
+            };
+            Channel other = wallets.bean(GrpcChannelFactory.class)
+                    .createChannel(
+                            "127.0.0.1:" + wallets.second.grpcPort(),
+                            ChannelBuilderOptions.defaults().withInterceptors(List.of(user)));
+
+            transactions.executeWithoutResult(_ -> {
+                wallet.execute(order(DEBIT));
+
+                assertThat(ClientCalls.futureUnaryCall(other.newCall(WalletMethods.WHO_AM_I, CallOptions.DEFAULT), "0"))
+                        .succeedsWithin(Timeouts.CONDITION)
+                        .isEqualTo("alice");
+            });
         }
 
         @Test

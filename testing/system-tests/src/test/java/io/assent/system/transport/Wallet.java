@@ -212,6 +212,11 @@ public class Wallet {
                         WalletMethods.DEADLINE,
                         ServerCalls.asyncUnaryCall((_, response) -> respond(
                                 response, Context.current().getDeadline().timeRemaining(TimeUnit.SECONDS))))
+                .addMethod(
+                        WalletMethods.WHO_AM_I,
+                        (call, headers) -> ServerCalls.<String, String>asyncUnaryCall((_, response) ->
+                                        respond(response, String.join(",", headers.getAll(WalletMethods.USER))))
+                                .startCall(call, headers))
                 .addMethod(WalletMethods.RESPOND_IN_BRANCH, ServerCalls.asyncUnaryCall(rpcs::respondInBranch))
                 .addMethod(WalletMethods.RESPOND_IN_TRANSACTION, ServerCalls.asyncUnaryCall(rpcs::respondInTransaction))
                 .addMethod(WalletMethods.DECLINE_IN_SAGA, ServerCalls.asyncUnaryCall(rpcs::declineInSaga))

@@ -1,5 +1,6 @@
 package io.assent.system.transport;
 
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,6 +31,12 @@ final class WalletMethods {
     static final MethodDescriptor<String, String> EXECUTE = unary("Execute").build();
     static final MethodDescriptor<String, String> QUERY =
             unary("Query").setSafe(true).build();
+
+    /** The metadata that names the user of a call. */
+    static final Metadata.Key<String> USER = Metadata.Key.of("user", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Responds with the call's {@link #USER}. */
+    static final MethodDescriptor<String, String> WHO_AM_I = unary("WhoAmI").build();
 
     /** Responds with the seconds until the call's deadline. */
     static final MethodDescriptor<String, String> DEADLINE = unary("Deadline").build();

@@ -9,10 +9,11 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ManagedChannelBuilder;
 import io.grpc.MethodDescriptor;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
  * Propagates the current transaction and saga in the calls of one gRPC channel. It must be the channel's outermost
  * interceptor, so that all others also run for a call that is sent again to a particular instance.
  */
-public final class ClientPropagation implements ClientInterceptor {
+final class ClientPropagation implements ClientInterceptor {
 
     /** Marks an attempt on the channel to an instance, which has this interceptor too. */
     static final CallOptions.Key<Boolean> PROPAGATED = CallOptions.Key.createWithDefault("assent-propagated", false);
@@ -28,22 +29,19 @@ public final class ClientPropagation implements ClientInterceptor {
     private static final Pattern WITH_PORT = Pattern.compile(".*:\\d+");
 
     private final Propagator propagator;
-    private final InstanceChannels instances;
-    private final ManagedChannelBuilder<?> builder;
-    private final String target;
+    private final BiFunction<URI, String, Channel> instances;
+    private final ScheduledExecutorService timer;
 
     /**
      * Creates the interceptor.
      *
-     * @param builder the builder of the channel
-     * @param target the target for which the builder was created
+     * @param instances returns a channel like this one to the instance at a URI, given this channel's authority
      */
-    public ClientPropagation(
-            Propagator propagator, InstanceChannels instances, ManagedChannelBuilder<?> builder, String target) {
+    ClientPropagation(
+            Propagator propagator, BiFunction<URI, String, Channel> instances, ScheduledExecutorService timer) {
         this.propagator = propagator;
         this.instances = instances;
-        this.builder = builder;
-        this.target = target;
+        this.timer = timer;
     }
 
     @Override
@@ -56,8 +54,8 @@ public final class ClientPropagation implements ClientInterceptor {
         Function<CallHeaders, OutgoingCall> rules = headers -> propagator.start(caller, request, headers);
         if (method.getType() == MethodDescriptor.MethodType.UNARY && propagator.carriesContext(caller, request.uri())) {
             Function<URI, Channel> channels =
-                    uri -> uri.equals(request.uri()) ? next : instances.to(uri, builder, target, next.authority());
-            return new UnaryCall<>(method, options, channels, rules);
+                    uri -> uri.equals(request.uri()) ? next : instances.apply(uri, next.authority());
+            return new UnaryCall<>(method, options, channels, rules, timer);
         }
         return new PlainCall<>(next.newCall(method, options), rules);
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Each comes from the builder of the application's channel, and so has its credentials, authority and interceptors. This
  * class is thread-safe.
  */
-public final class InstanceChannels implements AutoCloseable {
+final class InstanceChannels implements AutoCloseable {
 
     /** The number of open channels. The least recently used one is closed when its calls have ended. */
     private static final int LIMIT = 256;

@@ -160,9 +160,12 @@ final class ServedGrpcCall<Q, R> extends ForwardingServerCall.SimpleForwardingSe
 
     private synchronized void send(Status last) {
         committed = true;
+        boolean asksForResend = reports.has(Headers.RESEND) || reports.has(MetadataHeaders.INSTANCE);
         // An error without headers is one that the caller's channel may retry.
         if (responseHeaders != null && (last.isOk() || message == null)) {
             super.sendHeaders(responseHeaders);
+        } else if (asksForResend) {
+            super.sendHeaders(new Metadata()); // Tomcat loses the trailers of a response without headers.
         }
         if (message != null && last.isOk()) {
             super.sendMessage(message);

@@ -28,7 +28,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -49,6 +50,8 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
     private final CallOptions options;
     private final Function<URI, Channel> channels;
     private final Function<CallHeaders, OutgoingCall> starter;
+    private final ScheduledExecutorService timer;
+    private final ApplicationMetadata applicationMetadata = new ApplicationMetadata();
     private final Context context = Context.current();
     private final @Nullable CarriedTransaction transaction = CarriedTransaction.capture(CALLBACK);
     private final @Nullable SagaContext saga = SagaContext.current();
@@ -76,11 +79,14 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
             MethodDescriptor<Q, R> method,
             CallOptions options,
             Function<URI, Channel> channels,
-            Function<CallHeaders, OutgoingCall> starter) {
+            Function<CallHeaders, OutgoingCall> starter,
+            ScheduledExecutorService timer) {
         this.method = method;
-        this.options = options.withOption(ClientPropagation.PROPAGATED, true);
+        this.options =
+                options.withOption(ClientPropagation.PROPAGATED, true).withStreamTracerFactory(applicationMetadata);
         this.channels = channels;
         this.starter = starter;
+        this.timer = timer;
     }
 
     @Override
@@ -160,7 +166,7 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
     private Context.CancellableContext withDeadline(@Nullable Duration left) {
         return left == null
                 ? context.withCancellation()
-                : context.withDeadlineAfter(left.toNanos(), TimeUnit.NANOSECONDS, ForkJoinPool.commonPool());
+                : context.withDeadlineAfter(left.toNanos(), TimeUnit.NANOSECONDS, timer);
     }
 
     private void onEnd(
@@ -173,7 +179,7 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
                         : ErrorHandling.PASS_ON;
         };
         if (handling == ErrorHandling.RESEND) {
-            ForkJoinPool.commonPool().schedule(() -> resend(call), call.pause().toNanos(), TimeUnit.NANOSECONDS);
+            resendAfterPause(call);
             return;
         }
         if (status.isOk() && !attempt.hasOneMessage()) {
@@ -190,7 +196,18 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
         return new ReceivedProblem(trailers.problemType(), target, "");
     }
 
+    private void resendAfterPause(OutgoingCall call) {
+        Duration pause = call.pause();
+        if (pause.isZero() || timer.isShutdown()) {
+            resend(call);
+        } else {
+            Future<?> _ =
+                    timer.schedule(() -> runOnExecutor(() -> resend(call)), pause.toNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
     private void resend(OutgoingCall call) {
+        applicationMetadata.beginResend();
         try {
             if (cancellation == null) {
                 send(call);
@@ -221,16 +238,20 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
         Optional.ofNullable(call.bodyFailureHandler()).ifPresent(Runnable::run);
     }
 
-    /** A blocking stub waits for a task on the call's executor. */
     private void closeOnExecutor(Status status) {
         OutgoingCall call = rules;
         if (call != null) {
             call.close();
         }
         if (!closed.get()) {
-            Executor executor = Objects.requireNonNullElse(options.getExecutor(), Runnable::run);
-            executor.execute(context.wrap(() -> close(_ -> {}, status, new Metadata())));
+            runOnExecutor(() -> close(_ -> {}, status, new Metadata()));
         }
+    }
+
+    /** The executor of a blocking stub is the thread that waits for the call. */
+    private void runOnExecutor(Runnable task) {
+        Objects.<Executor>requireNonNullElse(options.getExecutor(), Runnable::run)
+                .execute(context.wrap(task));
     }
 
     /** Ends the call. The calls that the listener makes belong to the same transaction and saga. */

@@ -3,7 +3,7 @@
  * response headers as trailers.
  *
  * <ul>
- *   <li>{@link ClientPropagation} serves the calling side. A {@code UnaryCall} carries a transaction or saga, and a {@code
+ *   <li>{@code ClientPropagation} serves the calling side. A {@code UnaryCall} carries a transaction or saga, and a {@code
  *       PlainCall} carries neither.
  *   <li>{@link ServerPropagation} serves the called side. A {@code ServedGrpcCall} holds the response until the rules
  *       have seen it.

@@ -167,7 +167,8 @@ final class BranchDriver {
 
     /** A resolver may learn of a client's branch only from the COMMIT, so its time in doubt does not show a stall. */
     private boolean isCommitLate() {
-        return LateCommitReporter.isLate(state, timers.timeInDoubt()) || collaborators.stalls().mayHaveDelayedMessages();
+        return LateCommitReporter.isLate(state, timers.timeInDoubt())
+                || collaborators.stalls().mayHaveDelayedMessages();
     }
 
     /** Sends inquiries to peers. Their replies arrive later as events. */

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
 import java.time.Duration;
-
 import java.util.function.LongSupplier;
 
 /**

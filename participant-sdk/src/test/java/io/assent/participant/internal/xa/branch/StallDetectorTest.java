@@ -1,11 +1,11 @@
 package io.assent.participant.internal.xa.branch;
 
-import java.util.concurrent.atomic.AtomicLong;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests that a process notices a stall in which a COMMIT may have waited, with a simulated clock. */
 @Tag("P17")
