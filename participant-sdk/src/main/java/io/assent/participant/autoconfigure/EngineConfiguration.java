@@ -97,12 +97,14 @@ final class EngineConfiguration {
         Supplier<TextRequests> requests =
                 SingletonSupplier.of(() -> InitiatorAutoConfiguration.restClient(coordinators, initiator, security)
                         .textRequests(initiator.initiator().requestTimeout()));
+        HeuristicsClient reports = new HeuristicsClient(requests);
         ParticipantProperties.Lookup lookup = properties.lookup();
         return new EngineEnvironment(
                 coordinators,
                 peers,
                 directVotes,
-                new HeuristicsClient(requests),
+                reports,
+                reports,
                 new EngineEnvironment.Timing(lookup.after(), lookup.longest(), lookup.scan(), properties.drain()));
     }
 

@@ -74,13 +74,20 @@ public final class GrpcAutoConfiguration {
 
         @Bean
         ServerPropagation assentGrpcServerPropagation(
-                TransactionReceiver transactions, SagaHeaderOwnership sagas, ObjectProvider<BindableService> services) {
+                TransactionReceiver transactions,
+                SagaHeaderOwnership sagas,
+                ObjectProvider<BindableService> services,
+                ListableBeanFactory beans) {
             Supplier<Set<String>> coroutines = SingletonSupplier.of(() -> services.stream()
                     .filter(Servers::runsCoroutines)
                     .map(service -> service.bindService().getServiceDescriptor().getName())
                     .collect(Collectors.toSet()));
             return new ServerPropagation(
-                    transactions, sagas, name -> coroutines.get().contains(name));
+                    transactions, sagas, name -> coroutines.get().contains(name), runsInServlet(beans));
+        }
+
+        private static boolean runsInServlet(ListableBeanFactory beans) {
+            return beans.containsBean("grpcServletRegistration");
         }
 
         private static boolean runsCoroutines(BindableService service) {
@@ -105,7 +112,7 @@ public final class GrpcAutoConfiguration {
         @Bean
         GrpcServerListener assentGrpcServerListener(
                 ObjectProvider<ParticipantEngine> engines, ListableBeanFactory beans) {
-            return new GrpcServerListener(engines, beans.containsBean("grpcServletRegistration"));
+            return new GrpcServerListener(engines, runsInServlet(beans));
         }
     }
 

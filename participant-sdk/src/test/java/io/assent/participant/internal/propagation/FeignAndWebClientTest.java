@@ -237,6 +237,8 @@ class FeignAndWebClientTest extends InitiatorFixture {
         Receipts receipts =
                 Feign.builder().addCapability(new FeignPropagation(propagator)).target(Receipts.class, bankA.url());
 
+        bankA.respondWithBranches("end");
+
         template().execute(_ -> receipts.takeIfAvailable() + receipts.take());
 
         assertThat(bankA.calls())

@@ -6,16 +6,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives every resend of a call the metadata that the channel's interceptors have added to its first attempt. They often
- * take a user or a tenant from the calling thread, on which an asynchronous call is not resent.
+ * Gives a call that is resent on another thread the metadata that the channel's interceptors have added to its first attempt. They often
+ * take a user or a tenant from the calling thread.
  */
 final class ApplicationMetadata extends ClientStreamTracer.Factory {
 
+    private final long callingThread = Thread.currentThread().threadId();
     private @Nullable Metadata first;
-    private boolean resending;
+    private boolean onOtherThread;
 
     synchronized void beginResend() {
-        resending = true;
+        onOtherThread = Thread.currentThread().threadId() != callingThread;
     }
 
     /** The channel calls this after all interceptors, with the metadata that it is about to send. */
@@ -25,7 +26,7 @@ final class ApplicationMetadata extends ClientStreamTracer.Factory {
         if (first == null) {
             first = MetadataHeaders.copyOf(metadata).metadata();
             discard(first, ApplicationMetadata::belongsToAttempt);
-        } else if (resending) {
+        } else if (onOtherThread) {
             discard(metadata, name -> !belongsToAttempt(name));
             metadata.merge(first);
         }

@@ -37,12 +37,14 @@ final class ServedGrpcCall<Q, R> extends ForwardingServerCall.SimpleForwardingSe
         implements ServedCall, CurrentCall {
 
     private final CallHeaders headers;
+    private final boolean runsInServlet;
     private final Consumer<ServedGrpcCall<Q, R>> beforeEnd;
     private final RejectedWork rejectedWork = new RejectedWork();
     private final MetadataHeaders reports = new MetadataHeaders(new Metadata());
 
     private boolean held;
     private boolean inCallback;
+    private boolean sentHeaders;
 
     /** Whether {@link #end} has begun, after which the application can no longer change the response. */
     private boolean ending;
@@ -58,9 +60,11 @@ final class ServedGrpcCall<Q, R> extends ForwardingServerCall.SimpleForwardingSe
      *
      * @param beforeEnd runs once, just before the status is sent, and can still change it
      */
-    ServedGrpcCall(ServerCall<Q, R> call, Metadata metadata, Consumer<ServedGrpcCall<Q, R>> beforeEnd) {
+    ServedGrpcCall(
+            ServerCall<Q, R> call, Metadata metadata, boolean runsInServlet, Consumer<ServedGrpcCall<Q, R>> beforeEnd) {
         super(call);
         this.headers = MetadataHeaders.copyOf(metadata);
+        this.runsInServlet = runsInServlet;
         this.beforeEnd = beforeEnd;
         this.held = RejectedWorkCheck.callerHasContext(headers) || ReceivedSaga.isInSaga(headers);
     }
@@ -100,6 +104,7 @@ final class ServedGrpcCall<Q, R> extends ForwardingServerCall.SimpleForwardingSe
         if (holdsMessage()) {
             responseHeaders = metadata;
         } else {
+            sentHeaders = true;
             super.sendHeaders(metadata);
         }
     }
@@ -160,11 +165,10 @@ final class ServedGrpcCall<Q, R> extends ForwardingServerCall.SimpleForwardingSe
 
     private synchronized void send(Status last) {
         committed = true;
-        boolean asksForResend = reports.has(Headers.RESEND) || reports.has(MetadataHeaders.INSTANCE);
         // An error without headers is one that the caller's channel may retry.
         if (responseHeaders != null && (last.isOk() || message == null)) {
             super.sendHeaders(responseHeaders);
-        } else if (asksForResend) {
+        } else if (runsInServlet && !reports.metadata().keys().isEmpty() && !sentHeaders) {
             super.sendHeaders(new Metadata()); // Tomcat loses the trailers of a response without headers.
         }
         if (message != null && last.isOk()) {

@@ -44,6 +44,7 @@ public final class ServerPropagation {
     private final TransactionReceiver transactions;
     private final SagaHeaderOwnership sagas;
     private final Predicate<String> runsCoroutines;
+    private final boolean runsInServlet;
     private final UnsentContexts unsent = new UnsentContexts();
     private final RejectedWorkCheck rejectedWork = new RejectedWorkCheck();
 
@@ -51,12 +52,17 @@ public final class ServerPropagation {
      * Creates an instance.
      *
      * @param runsCoroutines whether the handlers of a service, given by its name, are Kotlin coroutines
+     * @param runsInServlet whether the servlet container is the gRPC server
      */
     public ServerPropagation(
-            TransactionReceiver transactions, SagaHeaderOwnership sagas, Predicate<String> runsCoroutines) {
+            TransactionReceiver transactions,
+            SagaHeaderOwnership sagas,
+            Predicate<String> runsCoroutines,
+            boolean runsInServlet) {
         this.transactions = transactions;
         this.sagas = sagas;
         this.runsCoroutines = runsCoroutines;
+        this.runsInServlet = runsInServlet;
     }
 
     /** Returns the interceptor of a disabled SDK, which rejects every call in a transaction. */
@@ -112,7 +118,7 @@ public final class ServerPropagation {
         private volatile ReceivedContexts contexts = ReceivedContexts.NONE;
 
         Exchange(ServerCall<Q, R> call, Metadata headers) {
-            this.call = new ServedGrpcCall<>(call, headers, this::beforeEnd);
+            this.call = new ServedGrpcCall<>(call, headers, runsInServlet, this::beforeEnd);
         }
 
         /** Returns false if the call has been rejected. */

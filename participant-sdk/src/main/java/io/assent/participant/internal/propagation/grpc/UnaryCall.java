@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.GrpcCallOptions;
 import io.assent.participant.internal.call.CallHeaders;
 import io.assent.participant.internal.call.CallResult;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.propagation.OutgoingCall;
 import io.assent.participant.internal.propagation.OutgoingCall.ErrorHandling;
 import io.assent.participant.internal.propagation.OutgoingCall.ResponseHandling;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -126,14 +128,19 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
             limited.close();
             context.run(() -> onEnd(call, ended, status, trailers, headers));
         });
-        limited.run(() -> {
-            ClientCall<Q, R> stream = channel.newCall(method, attempt.observing(options));
-            stream.start(attempt, MetadataHeaders.copyOf(headers.metadata()).metadata());
-            stream.request(2); // A second message lets the stub report a service that breaks the contract.
-            stream.sendMessage(request);
-            stream.halfClose();
-            current = stream;
-        });
+        try {
+            limited.run(() -> {
+                ClientCall<Q, R> stream = channel.newCall(method, attempt.observing(options));
+                stream.start(attempt, MetadataHeaders.copyOf(headers.metadata()).metadata());
+                stream.request(2); // A second message lets the stub report a service that breaks the contract.
+                stream.sendMessage(request);
+                stream.halfClose();
+                current = stream;
+            });
+        } catch (RuntimeException e) {
+            limited.close();
+            throw e;
+        }
         Status cancelled = cancellation;
         if (cancelled != null) {
             cancel(cancelled.getDescription(), cancelled.getCause());
@@ -201,9 +208,20 @@ final class UnaryCall<Q, R> extends ClientCall<Q, R> {
         if (pause.isZero() || timer.isShutdown()) {
             resend(call);
         } else {
-            Future<?> _ =
-                    timer.schedule(() -> runOnExecutor(() -> resend(call)), pause.toNanos(), TimeUnit.NANOSECONDS);
+            Future<?> _ = timer.schedule(() -> handOver(() -> resend(call)), pause.toNanos(), TimeUnit.NANOSECONDS);
         }
+    }
+
+    /** Keeps the application's code off the timer's thread, on which all other calls depend. */
+    private void handOver(Runnable task) {
+        BackgroundThreads.start("assent-grpc-resend", () -> {
+            try {
+                runOnExecutor(task);
+            } catch (RejectedExecutionException e) {
+                Objects.requireNonNull(rules).close();
+                close(_ -> {}, Status.CANCELLED.withCause(e), new Metadata());
+            }
+        });
     }
 
     private void resend(OutgoingCall call) {

@@ -155,20 +155,28 @@ final class BranchDriver {
             // A rollback releases the connection, from which that thread may still fetch the rows of an open result.
             operations.resource().preventReuse();
         }
-        Supplier<BranchEvent> operation = () -> {
-            if (action instanceof BranchAction.CommitPrepared && isCommitLate()) {
-                collaborators.ledger().addLateCommit(transaction);
-            }
-            return operations.execute(action, isolation, timers.deadline());
-        };
+        Supplier<BranchEvent> operation = () -> action instanceof BranchAction.CommitPrepared
+                ? commit(action)
+                : operations.execute(action, isolation, timers.deadline());
         // An interrupt may prevent new work, but must not break off a prepare, commit or rollback.
         return action instanceof BranchAction.BeginWork ? operation.get() : Interrupts.postponed(operation);
     }
 
-    /** A resolver may learn of a client's branch only from the COMMIT, so its time in doubt does not show a stall. */
-    private boolean isCommitLate() {
-        return LateCommitReporter.isLate(state, timers.timeInDoubt())
-                || collaborators.stalls().mayHaveDelayedMessages();
+    /**
+     * Commits the prepared branch, and records a late commit (P17). A resolver may learn of a client's branch only from
+     * the COMMIT, so the time in doubt does not show every stall.
+     */
+    private BranchEvent commit(BranchAction.Reporting action) {
+        StallDetector stalls = collaborators.stalls();
+        boolean late = LateCommitReporter.isLate(state, timers.timeInDoubt()) || stalls.mayHaveDelayedMessages();
+        if (late) {
+            collaborators.ledger().addLateCommit(transaction);
+        }
+        BranchEvent result = operations.execute(action, isolation, timers.deadline());
+        if (!late && stalls.mayHaveDelayedMessages()) {
+            collaborators.ledger().addLateCommit(transaction); // The process has stalled since the first check.
+        }
+        return result;
     }
 
     /** Sends inquiries to peers. Their replies arrive later as events. */

@@ -108,6 +108,7 @@ public final class BranchRecovery {
         threads = started;
         started.runOnce(incarnations::refresh);
         started.repeat(scanInterval, this::findPrepared);
+        branches.stalls().start();
         started.repeat(TICK, this::checkDeadlines);
         started.repeat(TICK, this::lookUpOutcomes);
         OrphanedBranches orphans = new OrphanedBranches(branches, coordinators);

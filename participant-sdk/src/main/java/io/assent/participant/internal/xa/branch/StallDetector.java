@@ -22,6 +22,11 @@ final class StallDetector {
         this.backlogEnd = lastTick;
     }
 
+    /** Begins to expect ticks. The time before a start, in which no message is received, is no stall. */
+    synchronized void start() {
+        lastTick = nanoTime.getAsLong();
+    }
+
     /** Records that the process is running. A periodic task calls this several times a second. */
     synchronized void tick() {
         long now = nanoTime.getAsLong();

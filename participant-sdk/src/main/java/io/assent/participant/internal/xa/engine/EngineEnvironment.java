@@ -1,9 +1,10 @@
 package io.assent.participant.internal.xa.engine;
 
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.xa.branch.ContradictionReporter;
 import io.assent.participant.internal.xa.branch.DirectVotes;
+import io.assent.participant.internal.xa.branch.LateCommitReporter;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
-import io.assent.participant.internal.xa.http.HeuristicsClient;
 import java.time.Duration;
 
 /**
@@ -12,13 +13,15 @@ import java.time.Duration;
  *
  * @param peers queries other members when no coordinator reports the outcome
  * @param directVotes sends votes to the acceptors of Paxos Commit
- * @param reports reports the branches that have met two outcomes, or have committed late
+ * @param contradictions reports the branches that have met two outcomes
+ * @param lateCommits reports the commits that may have followed a resolution
  */
 public record EngineEnvironment(
         CoordinatorClient coordinators,
         PeerInquirer peers,
         DirectVotes directVotes,
-        HeuristicsClient reports,
+        ContradictionReporter.Sender contradictions,
+        LateCommitReporter.Sender lateCommits,
         Timing timing) {
 
     /**

@@ -65,8 +65,8 @@ public final class ParticipantEngine implements AutoCloseable {
                 new BranchRecovery(branches, horizons, incarnations, coordinators, notices, timing.scanInterval());
         this.reporters = List.of(
                 new WaitReporter(participant, waits, coordinators),
-                new ContradictionReporter(participant, notices, environment.reports()),
-                new LateCommitReporter(branches, ledger, environment.reports()));
+                new ContradictionReporter(participant, notices, environment.contradictions()),
+                new LateCommitReporter(branches, ledger, environment.lateCommits()));
         this.drain = new BranchDrain(branches, timing.drainTimeout());
     }
 

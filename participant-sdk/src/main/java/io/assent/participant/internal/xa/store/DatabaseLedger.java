@@ -275,7 +275,7 @@ public final class DatabaseLedger implements Ledger {
     public void reloadLateCommits() {
         try {
             readAll(LATE_COMMIT).forEach(id -> lateCommits.add(TransactionId.parse(id)));
-        } catch (SQLException e) {
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("Failed to read the late commits, which will be retried", e);
         }
     }

@@ -51,7 +51,7 @@ class LateCommitReporterTest {
         new LateCommitReporter(
                         bank.branches(),
                         bank.bean(Ledger.class),
-                        bank.bean(EngineEnvironment.class).reports())
+                        bank.bean(EngineEnvironment.class).lateCommits())
                 .report();
     }
 

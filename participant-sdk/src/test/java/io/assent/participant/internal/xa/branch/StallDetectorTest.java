@@ -29,6 +29,15 @@ class StallDetectorTest {
     }
 
     @Test
+    void slowStartIsNoStall() {
+        nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+
+        stalls.start();
+
+        assertThat(stalls.mayHaveDelayedMessages()).isFalse();
+    }
+
+    @Test
     void stallCountsFromBeforeTheNextTickUntilTheBacklogHasEnded() {
         nanos.addAndGet(LateCommitReporter.LATE.toNanos());
         assertThat(stalls.mayHaveDelayedMessages()).isTrue();
