@@ -22,6 +22,7 @@ import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaDefinition;
 import io.assent.participant.saga.Sagas;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
 import io.assent.system.transport.Wallets.Instance;
@@ -327,6 +328,7 @@ abstract class CallContract {
     }
 
     @Test
+    @FullTierTest
     void instanceThatIsShuttingDownServesTheTransactionThatHasItsBranch() {
         Server stopping = wallets.second.server();
         WalletClient client = clientOf(wallets.second);

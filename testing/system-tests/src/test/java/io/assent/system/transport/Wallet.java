@@ -17,11 +17,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.grpc.client.GrpcChannelFactory;
 import org.springframework.grpc.server.exception.GrpcExceptionHandler;
 import org.springframework.http.HttpStatus;
@@ -112,9 +112,9 @@ public class Wallet {
         private final Set<Integer> seen = ConcurrentHashMap.newKeySet();
         private final Semaphore releases = new Semaphore(0);
 
-        Orders(Accounts accounts, RestClient.Builder http, GrpcChannelFactory grpc, @Value("${ledger}") String ledger) {
+        Orders(Accounts accounts, RestClient.Builder http, GrpcChannelFactory grpc, Environment environment) {
             this.accounts = accounts;
-            this.ledgerOverHttp = WalletClient.overHttp(http, ledger);
+            this.ledgerOverHttp = WalletClient.overHttp(http, environment.getRequiredProperty("ledger"));
             this.ledgerOverGrpc = new WalletClient.OverGrpc(grpc.createChannel("ledger"));
         }
 
