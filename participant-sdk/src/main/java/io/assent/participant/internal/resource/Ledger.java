@@ -45,7 +45,7 @@ public interface Ledger {
     /** Returns the late commits that have been added or reloaded, and not removed. */
     List<TransactionId> lateCommits();
 
-    /** Adds the late commits that other instances have stored, which may have stopped for good. Never throws. */
+    /** Adds the late commits that other instances have stored, which may never restart. Never throws. */
     void reloadLateCommits();
 
     /** Forgets a late commit. If that cannot be persisted, a reload lists it again. */
